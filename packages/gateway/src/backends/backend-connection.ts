@@ -6,40 +6,16 @@
  * A pool gives a client one request at a time, so a response starts with the first bytes that are
  * read after `dispatch`.
  */
-import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { InterimResponses } from './interim-responses.ts';
 import { type buildConnector, Client, type Dispatcher, withReadableEnvironment } from './undici.ts';
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
-const NO_BYTES = Buffer.alloc(0);
-
-/** Node's TLS layer discards the result of an empty write, so this one goes to the descriptor. */
-function writeNothingBelowTls(socket: Socket, done: WriteCallback): void {
-  const { fd = -1 } = (socket as Socket & { _handle?: { fd?: number } | null })._handle ?? {};
-  let failure: NodeJS.ErrnoException | undefined;
-  try {
-    // A socket has no descriptor on Windows.
-    if (fd >= 0) writeSync(fd, NO_BYTES);
-  } catch (error) {
-    failure = error as NodeJS.ErrnoException;
-  }
-  // The TLS layer is still inside its read.
-  process.nextTick(done, failure);
-}
-
 /** The receiver of a response, which may have paused it for a slow caller. */
-export interface ResponseReader {
+export interface ResponseReader extends Dispatcher.DispatchHandler {
   /** Takes the rest of the received bytes synchronously, without backpressure. */
   drain(): void;
-}
-
-/** A pool passes the options on to its connection unchanged, but wraps the handler. */
-export interface BackendDispatch extends Dispatcher.DispatchOptions {
-  readonly reader: ResponseReader;
-  /** undici reads it, although its types omit it. */
-  readonly servername: string | undefined;
 }
 
 export class BackendConnection extends Client {
@@ -53,6 +29,8 @@ export class BackendConnection extends Client {
       // The timeouts of undici have a resolution of one second, and cannot exempt event streams.
       headersTimeout: 0,
       bodyTimeout: 0,
+      // The socket hooks below are written for llhttp, which UNDICI_USE_MILO would replace.
+      useMilo: false,
       connect: (target, done) =>
         connect(target, (...result) => {
           if (result[1]) this.#watch(result[1]);
@@ -63,15 +41,17 @@ export class BackendConnection extends Client {
     this.on('disconnect', () => (this.#socket = undefined));
   }
 
-  override dispatch(options: BackendDispatch, handler: Dispatcher.DispatchHandler): boolean {
-    this.#reader = options.reader;
+  override dispatch(options: Dispatcher.DispatchOptions, reader: ResponseReader): boolean {
+    this.#reader = reader;
     this.#interim.expectResponse();
-    return super.dispatch(options, handler);
+    return super.dispatch(options, reader);
   }
 
   #watch(socket: Socket): void {
     const read = socket.read.bind(socket);
     this.#socket = socket;
+    // The request may come from an idle connection that undici gave up for its stray bytes.
+    this.#interim.expectResponse();
     socket.read = (size) => {
       const chunk: Buffer | null = read(size);
       if (chunk !== null && this.#socket === socket) this.#interim.rewrite(chunk);
@@ -82,8 +62,6 @@ export class BackendConnection extends Client {
       write(chunk, encoding, this.#readFirst(socket, done));
     socket._writev = (chunks, done) => writev(chunks, this.#readFirst(socket, done));
     this.#drainBeforeClose(socket);
-    // Bun and Deno have sockets of their own.
-    if (!process.versions.bun && !process.versions.deno) this.#checkEnd(socket, write);
     // Rename the error code, so that undici reports a failure. On ECONNRESET it would treat a body
     // without a declared length as complete, although the reset has cut it off (RFC 9112, 8).
     socket.prependListener('error', (error: NodeJS.ErrnoException) => {
@@ -106,26 +84,6 @@ export class BackendConnection extends Client {
     socket.destroy = (error?: NodeJS.ErrnoException) => {
       if (error?.syscall === 'read') drain();
       return destroy(error);
-    };
-  }
-
-  /**
-   * Node 20 reports a reset as the end of the stream if unread bytes precede it. The kernel still
-   * holds the error then, and an empty write, which sends nothing, returns it. A reset that follows
-   * the backend's FIN has cut off nothing, and gives EPIPE instead.
-   */
-  #checkEnd(socket: Socket, write: Socket['_write']): void {
-    const push = socket.push.bind(socket);
-    socket.push = (chunk, encoding) => {
-      const mayWrite = socket.writable && socket.writableLength === 0;
-      if (chunk !== null || this.#socket !== socket || !mayWrite) return push(chunk, encoding);
-      const end: WriteCallback = (error) => {
-        if (error?.code === 'ECONNRESET') socket.destroy(Object.assign(error, { syscall: 'read' }));
-        else push(null);
-      };
-      if ('encrypted' in socket) writeNothingBelowTls(socket, end);
-      else write(NO_BYTES, 'buffer' as BufferEncoding, end);
-      return false;
     };
   }
 

@@ -20,11 +20,7 @@ import {
 import { withSplitLines } from '../http/field-lines.ts';
 import { endToEnd } from '../http/forwarding.ts';
 import type { TlsMaterial } from '../tls/tls-files.ts';
-import {
-  BackendConnection,
-  type BackendDispatch,
-  type ResponseReader,
-} from './backend-connection.ts';
+import { BackendConnection, type ResponseReader } from './backend-connection.ts';
 import { MASKED_CONTINUE } from './interim-responses.ts';
 import { buildConnector, type Dispatcher, Pool } from './undici.ts';
 
@@ -60,6 +56,13 @@ const STALLED_READER_MS = 1_800_000;
 const SHORT_BODY_BYTES = 65_536;
 const SHORT_BODY_WAIT_MS = 200;
 
+/**
+ * undici offers HTTP/2 over TLS by default, but {@link BackendConnection}, upgrades and private
+ * connections need HTTP/1.1. A pool must know too, or its requests would wait for its first
+ * handshake to show the protocol.
+ */
+const HTTP1_ONLY = { allowH2: false } as const;
+
 /** Errors that occurred before any byte of the request was written. */
 const NOT_SENT = new WeakSet<object>();
 
@@ -73,11 +76,11 @@ export class BackendClient {
   readonly #pools = new Map<string, Pool>();
   /** For each caller's private connection, a pool of one connection per address. */
   readonly #privatePools = new Map<CallerConnection, Map<string, Pool>>();
-  #connect: buildConnector.connector = buildConnector({});
+  #connect: buildConnector.connector = buildConnector(HTTP1_ONLY);
 
   /** Sets the trusted CAs and the client certificate for new connections. */
   useTls(material: TlsMaterial): void {
-    this.#connect = buildConnector({ ...material });
+    this.#connect = buildConnector({ ...material, ...HTTP1_ONLY });
   }
 
   /** Sets how long idle connections are kept. A change replaces them, after their requests. */
@@ -103,17 +106,17 @@ export class BackendClient {
       const headers = authorization ? { authorization, ...given } : given;
       const handler = new ResponseHandler(request, options, timeoutMs, resolve, reject);
       if (attempt) attempt.abort = handler.cancel;
-      const dispatched: BackendDispatch = {
+      const dispatched: Dispatcher.DispatchOptions = {
         method,
         path,
         headers: host === undefined ? headers : { host, ...headers },
-        // undici would verify the certificate against a preserved `Host`, which the caller chooses.
-        servername: headers.host && hostnameOf(host === undefined ? address : `http://${host}`),
         // undici takes any async iterable, although its types omit them.
         body: Buffer.isBuffer(body) ? body : (handler.upload(body) as unknown as Readable),
         upgrade,
-        reader: handler,
       };
+      // undici would verify the certificate against a preserved `Host`, which the caller chooses.
+      if (headers.host)
+        dispatched.servername = hostnameOf(host === undefined ? address : `http://${host}`);
       const pools = connection ? this.#privatePoolsOf(connection) : this.#pools;
       this.#poolOf(address, pools).dispatch(dispatched, handler);
     });
@@ -156,6 +159,7 @@ export class BackendClient {
         this.#connect(isIP(target.servername ?? '') ? { ...target, servername: '' } : target, done);
       };
       pool = new Pool(address, {
+        ...HTTP1_ONLY,
         // The steps of a handshake must share one connection.
         connections: pools === this.#pools ? null : 1,
         factory: (origin) => new BackendConnection(origin, connect, this.#keepAliveMs),
@@ -171,7 +175,7 @@ function hostnameOf(url: string): string {
 }
 
 /** Turns the callbacks of one request into a {@link ProxyResponse}. One timer runs at a time. */
-class ResponseHandler implements Dispatcher.DispatchHandler, ResponseReader {
+class ResponseHandler implements ResponseReader {
   readonly #request: ProxyRequest;
   readonly #options: ForwardOptions;
   readonly #timeoutMs: number;
@@ -239,9 +243,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler, ResponseReader {
     }
     this.#status = status;
     this.#headers = endToEnd(headers);
-    // These have no body, but undici fails them if they have a `Content-Length`.
-    if (status === 204 || status === 304) this.onResponseEnd();
-    else queueMicrotask(this.#awaitBody);
+    queueMicrotask(this.#awaitBody);
   }
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
@@ -268,9 +270,10 @@ class ResponseHandler implements Dispatcher.DispatchHandler, ResponseReader {
   }
 
   drain(): void {
-    if (this.#isDone) return;
+    // A request that is not written yet moves to a new connection, and needs backpressure there.
+    if (this.#isDone || !this.#controller) return;
     this.#isDraining = true;
-    this.#controller?.resume();
+    this.#controller.resume();
   }
 
   get #idleMs(): number {

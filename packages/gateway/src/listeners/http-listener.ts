@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import {
   createServer,
-  IncomingMessage,
+  type IncomingMessage,
   type RequestListener,
   type Server,
   ServerResponse,
@@ -35,26 +35,18 @@ const KEEP_ALIVE_MS = 75_000;
 const DRAIN_TIMEOUT_MS = 300_000;
 
 /**
- * Node hands every request with an `Upgrade` header to the `upgrade` listener, without its body.
- * Clients offer `h2c` on ordinary requests, so only a WebSocket handshake keeps the flag.
+ * Clients offer `h2c` on ordinary requests, so only a WebSocket handshake is upgraded. Any other
+ * offer is ignored (RFC 9110, 7.8), and its request keeps its body and its connection.
  */
-class CallerRequest extends IncomingMessage {
-  // Not a private field, because the base constructor already calls the setter.
-  declare offersUpgrade: boolean;
-
-  get upgrade(): boolean {
-    if (!this.offersUpgrade || this.method === 'CONNECT') return this.offersUpgrade;
-    const isHandshake = this.method === 'GET' && this.httpVersion === '1.1' && !declaresBody(this);
-    return isHandshake && this.headers.upgrade?.toLowerCase() === 'websocket';
-  }
-
-  set upgrade(value: boolean) {
-    this.offersUpgrade = value;
-  }
+function isHandshake(request: IncomingMessage): boolean {
+  const { method, httpVersion, headers } = request;
+  if (method !== 'GET' || httpVersion !== '1.1' || declaresBody(request)) return false;
+  return headers.upgrade?.toLowerCase() === 'websocket';
 }
 
-export function isWebSocket(request: IncomingMessage): boolean {
-  return (request as CallerRequest).upgrade === true;
+/** The server sets `upgrade` on the requests that it gives to the `upgrade` listener. */
+export function isWebSocket(request: IncomingMessage & { readonly upgrade?: boolean }): boolean {
+  return request.upgrade === true;
 }
 
 /** Requests that must get 421, unless a trusted proxy has sent them (misdirection.ts). */
@@ -75,7 +67,7 @@ export class HttpListener extends Listening {
     offersHttp2 = false,
   ) {
     const options = {
-      IncomingMessage: CallerRequest,
+      shouldUpgradeCallback: isHandshake,
       insecureHTTPParser: false,
       connectionsCheckingInterval: 500,
       keepAliveTimeout: KEEP_ALIVE_MS,

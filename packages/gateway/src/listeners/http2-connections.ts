@@ -9,7 +9,6 @@ import {
   type Http2ServerRequest,
   type Http2ServerResponse,
   type Http2Session,
-  type IncomingHttpHeaders,
   type ServerHttp2Stream,
 } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
@@ -20,13 +19,6 @@ import { WINDOW_BYTES } from './upload-windows.ts';
 
 /** Node counts queued bodies, and refuses streams beyond this. Cached bodies are not copied. */
 const MAX_SESSION_MEGABYTES = 32_768;
-
-type StreamEvent = [
-  stream: ServerHttp2Stream,
-  headers: IncomingHttpHeaders,
-  flags: number,
-  raw?: string[],
-];
 
 export class Http2Connections {
   /**
@@ -56,13 +48,13 @@ export class Http2Connections {
     };
     server.on('request', onRequest).on('checkContinue', onRequest);
     // A refused stream must not become a request, which would keep its headers in memory.
-    const [toRequest] = server.listeners('stream') as [(...event: StreamEvent) => void];
-    server.off('stream', toRequest).on('stream', (...event: StreamEvent) => {
-      const [stream, headers, , raw = []] = event;
+    const [toRequest] = server.listeners('stream');
+    server.off('stream', toRequest!).on('stream', (stream, headers, flags, raw = []) => {
       // The value ignores case (RFC 9110, 10.1.1), but Node answers `100-Continue` with 417.
       if (headers.expect) headers.expect = headers.expect.toLowerCase();
       const connection = this.#connections.get(stream.session);
-      if (connection?.admit(stream, headers, raw)) toRequest.apply(server, event);
+      if (connection?.admit(stream as ServerHttp2Stream, headers, raw))
+        toRequest!.call(server, stream, headers, flags, raw);
       else stream.on('error', () => stream.destroy());
     });
   }

@@ -1,8 +1,18 @@
+import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RouteSettings, Settings } from '../../src/index.ts';
-import { backend, files, listen, open, read, sendRaw, settingsFor } from '../support/fixtures.ts';
+import {
+  backend,
+  files,
+  listen,
+  open,
+  read,
+  send,
+  sendRaw,
+  settingsFor,
+} from '../support/fixtures.ts';
 
 async function echo(route: Partial<RouteSettings> = {}, more: Partial<Settings> = {}) {
   const seen: string[] = [];
@@ -56,10 +66,30 @@ describe('a request never reaches a backend', () => {
 });
 
 describe('a request', () => {
-  it('that offers h2c keeps its body', async () => {
+  it.each([
+    ['POST', 'h2c', 'Content-Length: 5\r\n\r\nhello'],
+    ['POST', 'h2c', `${CHUNKED}\r\n5\r\nhello${EMPTY}`],
+    ['POST', 'websocket', 'Content-Length: 5\r\n\r\nhello'],
+    ['GET', 'websocket', 'Content-Length: 5\r\n\r\nhello'],
+    ['GET', 'websocket', `${CHUNKED}\r\n5\r\nhello${EMPTY}`],
+  ])('%s that offers %s keeps its body: %#', async (method, protocol, rest) => {
     const { url } = await echo();
-    const offer = `${POST}Connection: Upgrade, close\r\nUpgrade: h2c\r\nContent-Length: 5\r\n`;
-    expect(await sendRaw(url, `${offer}\r\nhello`)).toMatch(/^HTTP\/1.1 200 .*hello$/s);
+    const offer = `Connection: Upgrade, close\r\nUpgrade: ${protocol}\r\n`;
+    const answer = await sendRaw(url, `${method} /a HTTP/1.1\r\nHost: a\r\n${offer}${rest}`);
+    expect(answer).toMatch(/^HTTP\/1.1 200 .*hello$/s);
+  });
+
+  it('that offers h2c keeps a long body, and its connection', async () => {
+    const { url } = await echo();
+    const agent = new Agent({ keepAlive: true });
+    onTestFinished(() => agent.destroy());
+    const sockets = new Set<unknown>();
+    agent.on('free', (socket) => sockets.add(socket));
+    const options = { agent, method: 'POST', headers: { connection: 'upgrade', upgrade: 'h2c' } };
+    for (const body of ['a'.repeat(500_000), '', 'b']) {
+      expect((await send(url, options, body)).body).toBe(body);
+    }
+    expect(sockets.size).toBe(1);
   });
 
   it("gets the credentials in its backend's URL, unless it has its own", async () => {
@@ -93,9 +123,14 @@ describe('a response', () => {
   const GET = `GET / HTTP/1.1\r\nHost: a\r\n${CLOSE}\r\n`;
   const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n';
 
-  it('of 304 may have a length', async () => {
-    const url = await scripted('HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n');
-    expect(await sendRaw(url, GET)).toMatch(/^HTTP\/1.1 304 /);
+  it.each([
+    [304, 'Content-Length: 9\r\n\r\n'],
+    [304, `${CHUNKED}\r\n`],
+    [204, 'Content-Length: 9\r\n\r\n'],
+    [204, 'Content-Length: 5\r\n\r\nstray'],
+  ])('of %i has no body, whatever it declares: %#', async (status, rest) => {
+    const url = await scripted(`HTTP/1.1 ${status} Empty\r\n${rest}`);
+    expect(await sendRaw(url, GET)).toMatch(new RegExp(`^HTTP/1.1 ${status} .*\r\n\r\n$`, 's'));
   });
 
   it('keeps separate cookies and bytes outside ASCII, and may follow early hints', async () => {

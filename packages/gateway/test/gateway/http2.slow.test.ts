@@ -124,7 +124,7 @@ it('a drain keeps a connection whose response is still in transit', async () => 
     client = socket;
     const port = Number(new URL(gateway.url).port);
     const server = dial({ port, host: '127.0.0.1', allowHalfOpen: true });
-    server.on('data', (bytes) => (held ? held.push(bytes) : socket.write(bytes)));
+    server.on('data', (bytes: Buffer) => (held ? held.push(bytes) : socket.write(bytes)));
     server.on('error', () => socket.destroy()).on('end', () => (hasEnded = true));
     socket.once('close', () => server.destroy()).pipe(server);
   });

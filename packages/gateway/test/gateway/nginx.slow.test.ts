@@ -226,8 +226,6 @@ it.skipIf(isMissing(NGINX, CURL, CHROMIUM)).each(['curl', 'undici', 'Chromium'] 
       ...FROM_NGINX,
       // A page cannot read a redirect.
       ...(client === 'Chromium' && { 'own address': undefined }),
-      // This client sends its PROPFIND without the body.
-      ...(client === 'undici' && { WebDAV: ['+ > content-length: 0'] }),
     };
     expect(await compare(nginx, await via(gateway.url))).toEqual(expected);
     expect([...protocols]).toEqual(['HTTP/2.0']);

@@ -42,11 +42,9 @@ async function curl(url: string): Promise<Send> {
 }
 
 async function undici(url: string): Promise<Send> {
-  const client = new Client(url, { allowH2: true, connect: { ca: CERTIFICATE } });
+  const client = new Client(url, { connect: { ca: CERTIFICATE } });
   onTestFinished(() => client.destroy());
-  return async ({ method, path, fields, body: given = null }) => {
-    // A PROPFIND with a body hangs between undici 7 and nginx 1.22.
-    const body = method === 'PROPFIND' ? null : given;
+  return async ({ method, path, fields, body = null }) => {
     const answer = await client.request({ method, path, headers: fields.flat(), body });
     const lines = Object.entries(answer.headers).flatMap(([name, value]) =>
       [value].flat().map((each) => `${name}: ${each}`),
