@@ -8,22 +8,22 @@ const links: fc.Arbitrary<Link> = fc
   .tuple(
     fc.constantFrom(...SCENARIO_IDS),
     fc.nat(MAX_SEED),
-    fc.infiniteStream(fc.noBias(fc.nat(999))),
+    fc.iterator(fc.noBias(fc.nat(999)), { minLength: Number.POSITIVE_INFINITY }),
     fc.nat(8),
   )
   .map(([scenario, seed, draws, count]) => {
-    const faults = randomFaults(CATALOG[scenario], () => draws.next().value / 1_000, count);
+    const faults = randomFaults(CATALOG[scenario], () => draws.next().value! / 1_000, count);
     return { plan: { scenario, seed, faults }, atMs: count * 100 };
   });
 
-it('a link gives back its plan and position', () => {
+it('a link gives back its plan and position', async () => {
   const roundTrips = (link: Link): void => {
     expect(parseLink(`http://127.0.0.1/lab/${formatLink(link)}`)).toEqual(link);
   };
-  fc.assert(fc.property(links, roundTrips), { seed: 1 });
+  await fc.assert(fc.property(links, roundTrips), { seed: 1 });
 });
 
-it('a damaged link is parsed or rejected with a LinkError', () => {
+it('a damaged link is parsed or rejected with a LinkError', async () => {
   const survives = (link: Link, at: number, junk: string): void => {
     const text = formatLink(link);
     try {
@@ -34,7 +34,9 @@ it('a damaged link is parsed or rejected with a LinkError', () => {
       expect(error).toBeInstanceOf(LinkError);
     }
   };
-  fc.assert(fc.property(links, fc.nat(120), fc.string({ maxLength: 3 }), survives), { seed: 1 });
+  await fc.assert(fc.property(links, fc.nat(120), fc.string({ maxLength: 3 }), survives), {
+    seed: 1,
+  });
 });
 
 it('a link keeps disk faults and calls', () => {

@@ -39,18 +39,18 @@ const request: fc.Arbitrary<BinaryRequest> = fc.oneof(
   }),
 );
 
-it('a request round-trips', () => {
-  fc.assert(
+it('a request round-trips', async () => {
+  await fc.assert(
     fc.property(request, (sent) => {
       expect(decodeRequest(encodeRequest(sent))).toEqual(sent);
     }),
   );
 });
 
-it('a response round-trips, including all fields of an error', () => {
+it('a response round-trips, including all fields of an error', async () => {
   const leader = fc.option(fc.string(), { nil: undefined });
   const fact = fc.option(whole, { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, leader, fc.string(), fact, fact, fact, (result, by, message, ...facts) => {
       const sent: BinaryResponse = { kind: 'result', result, leader: by };
       expect(decodeResponse(encodeResponse(sent))).toEqual(sent);
@@ -66,8 +66,8 @@ it('a response round-trips, including all fields of an error', () => {
   );
 });
 
-it('values and pages round-trip', () => {
-  fc.assert(
+it('values and pages round-trip', async () => {
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 5 }), fc.boolean(), (entries, more) => {
       expect(decodePage(encodePage({ entries, more }))).toEqual({ entries, more });
       for (const { version, value } of entries) {
@@ -78,14 +78,17 @@ it('values and pages round-trip', () => {
   );
 });
 
-it('arbitrary malformed input is rejected', () => {
+it('arbitrary malformed input is rejected', async () => {
   // Near misses are the hard case: a valid kind followed by arbitrary fields.
-  const near = fc.tuple(fc.integer({ min: 0, max: 5 }), fc.array(fc.anything(), { maxLength: 5 }));
+  const near = fc.tuple(
+    fc.integer({ min: 0, max: 5 }),
+    fc.array(fc.anything({ depthSize: 'medium' }), { maxLength: 5 }),
+  );
   const plain = fc.oneof(
-    fc.anything(),
+    fc.anything({ depthSize: 'medium' }),
     near.map(([kind, rest]) => [kind, ...rest]),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(plain, (said) => {
       for (const decode of [
         decodeRequest,

@@ -10,12 +10,17 @@ import {
   writeRequest,
 } from '../../src/node/forwarding.ts';
 
-const anything = fc.anything({ withBigInt: true, withTypedArray: true, withNullPrototype: true });
+const anything = fc.anything({
+  withBigInt: true,
+  withTypedArray: true,
+  withNullPrototype: true,
+  depthSize: 'medium',
+});
 const nearly = fc.tuple(fc.constantFrom(0, 1, 2), anything, anything, anything, anything);
 
 describe('a forwarding message', () => {
-  it('decodes as a request or response, or throws a TypeError', () => {
-    fc.assert(
+  it('decodes as a request or response, or throws a TypeError', async () => {
+    await fc.assert(
       fc.property(fc.oneof(anything, fc.array(anything), nearly), (plain) => {
         for (const decode of [decodeRequest, decodeResponse]) {
           try {
@@ -29,10 +34,10 @@ describe('a forwarding message', () => {
     );
   });
 
-  it('carries commands, tags and failures unchanged', () => {
+  it('carries commands, tags and failures unchanged', async () => {
     const whole = fc.nat(Number.MAX_SAFE_INTEGER);
     const tag = fc.record({ session: whole, sequence: whole, acknowledged: whole });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.option(tag, { nil: undefined }), (command, it) => {
         const request = decodeRequest(writeRequest(command, it));
         expect(request[1]).toEqual(command);

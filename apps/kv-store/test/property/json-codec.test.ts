@@ -15,8 +15,8 @@ const bytes = fc.oneof(
 );
 
 describe('bytes in JSON and in URLs', () => {
-  it('round-trip, UTF-8 or not', () => {
-    fc.assert(
+  it('round-trip, UTF-8 or not', async () => {
+    await fc.assert(
       fc.property(bytes, bytes, fc.nat(), (key, value, version) => {
         const entry = entryFromJson(
           JSON.parse(JSON.stringify(entryToJson({ key, value, version }))),
@@ -26,7 +26,7 @@ describe('bytes in JSON and in URLs', () => {
         expect(entry.version).toBe(version);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (it) => {
         expect(Buffer.compare(percentDecode(percentEncode(it)), it)).toBe(0);
         expect(Buffer.compare(percentDecode(percentEncode(it), true), it)).toBe(0);
@@ -39,8 +39,8 @@ describe('bytes in JSON and in URLs', () => {
     );
   });
 
-  it('are read as URLSearchParams and encodeURIComponent write them', () => {
-    fc.assert(
+  it('are read as URLSearchParams and encodeURIComponent write them', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme' }).filter((text) => text.isWellFormed()),
         (text) => {
@@ -52,9 +52,9 @@ describe('bytes in JSON and in URLs', () => {
     );
   });
 
-  it('are rejected with KV_BAD_REQUEST when malformed', () => {
-    fc.assert(
-      fc.property(fc.jsonValue(), (json) => {
+  it('are rejected with KV_BAD_REQUEST when malformed', async () => {
+    await fc.assert(
+      fc.property(fc.jsonValue({ depthSize: 'medium' }), (json) => {
         try {
           batchFromJson({ operations: [json] });
           throw new Error('no random value is a whole operation');

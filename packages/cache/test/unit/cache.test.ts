@@ -170,7 +170,7 @@ describe('an entry', () => {
     expect(() => cache.set('e', -1)).toThrow(RangeError);
   });
 
-  it.each(POLICY_NAMES)('is stored under %s whenever it fits, also if it grows', (policy) => {
+  it.each(POLICY_NAMES)('is stored under %s whenever it fits, also if it grows', async (policy) => {
     const writes = fc.array(fc.tuple(fc.nat(30), fc.nat(100)), { minLength: 100, maxLength: 300 });
     const isStored = fc.property(writes, (all) => {
       const cache = new Cache<number, number>({ maxWeight: 10, weigh: (n) => n / 10, policy });
@@ -179,7 +179,7 @@ describe('an entry', () => {
           cache.set(key, value) && cache.get(key) === value && cache.status().weight <= 10,
       );
     });
-    fc.assert(isStored, { numRuns: 20 });
+    await fc.assert(isStored, { numRuns: 20 });
   });
 
   it('is removed if its new value cannot be weighed', async () => {

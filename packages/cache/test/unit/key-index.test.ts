@@ -13,9 +13,9 @@ const key = fc.oneof(
 const other = fc.constantFrom<unknown>(NaN, 1n, true, null, undefined, ...OBJECTS);
 
 describe('the slot of a key', () => {
-  it('matches a Map after any sequence of inserts and removals', () => {
+  it('matches a Map after any sequence of inserts and removals', async () => {
     const keys = fc.oneof({ weight: 500, arbitrary: key }, { weight: 1, arbitrary: other });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(keys, { minLength: 1, maxLength: 400 }), (sequence) => {
         const [index, map] = [new KeyIndex<unknown>(), new Map<unknown, number>()];
         const free: number[] = [];

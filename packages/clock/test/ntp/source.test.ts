@@ -159,7 +159,7 @@ describe('a response is rejected', () => {
 
   it('or gives a finite, ordered interval, whatever its bytes', async () => {
     const changes = fc.array(fc.tuple(fc.nat(47), fc.nat(255)), { maxLength: 6 });
-    const property = fc.asyncProperty(changes, async (bytes) => {
+    const property = fc.property(changes, async (bytes) => {
       const { source } = setUp(async (_server, request) => {
         const packet = responseTo(request, { receivedMs: NOW_MS });
         for (const [index, byte] of bytes) packet[index] = byte;

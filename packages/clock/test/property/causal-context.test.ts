@@ -14,8 +14,8 @@ function contextOf(list: readonly (readonly [string, number])[]): CausalContext 
 const setOf = (list: readonly (readonly [string, number])[]) => new Set(list.map(String));
 
 describe('a causal context', () => {
-  it('covers every added dot and reports whether it was new', () => {
-    fc.assert(
+  it('covers every added dot and reports whether it was new', async () => {
+    await fc.assert(
       fc.property(dots, (list) => {
         const context = new CausalContext();
         const all = new Set<string>();
@@ -32,8 +32,8 @@ describe('a causal context', () => {
     );
   });
 
-  it('merges to the union and compares as sets do', () => {
-    fc.assert(
+  it('merges to the union and compares as sets do', async () => {
+    await fc.assert(
       fc.property(dots, dots, (one, other) => {
         const [a, b] = [contextOf(one), contextOf(other)];
         const [x, y] = [setOf(one), setOf(other)];

@@ -19,8 +19,8 @@ const small = fc.record({ wallMs, logical: fc.oneof(fc.nat(3), fc.nat(0xffff)) }
 const any = fc.record({ wallMs, logical: fc.nat(2 ** 31 - 1) });
 
 describe('hybrid timestamps', () => {
-  it('round-trip through bigints and bytes, preserving order', () => {
-    fc.assert(
+  it('round-trip through bigints and bytes, preserving order', async () => {
+    await fc.assert(
       fc.property(small, small, (a, b) => {
         const order = Math.sign(compareTimestamps(a, b));
         const [x, y] = [timestampToBigInt(a), timestampToBigInt(b)];
@@ -35,8 +35,8 @@ describe('hybrid timestamps', () => {
     );
   });
 
-  it('round-trip through both text formats', () => {
-    fc.assert(
+  it('round-trip through both text formats', async () => {
+    await fc.assert(
       fc.property(any, fc.constantFrom('ms', 'us', 'ns'), (a, unit) => {
         expect(parseTimestamp(formatTimestamp(a, unit), unit)).toEqual(a);
         expect(parseDecimalTimestamp(formatDecimalTimestamp(a))).toEqual(a);
@@ -44,8 +44,8 @@ describe('hybrid timestamps', () => {
     );
   });
 
-  it('have a greater successor, which previousTimestamp inverts', () => {
-    fc.assert(
+  it('have a greater successor, which previousTimestamp inverts', async () => {
+    await fc.assert(
       fc.property(any, (a) => {
         const next = nextTimestamp(a);
         expect(compareTimestamps(next, a)).toBeGreaterThan(0);

@@ -25,8 +25,8 @@ function population(list: readonly (readonly [number, number, number])[]): Inter
 }
 
 describe('an interval tree clock', () => {
-  it('joins to the least upper bound, commutatively and associatively', () => {
-    fc.assert(
+  it('joins to the least upper bound, commutatively and associatively', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(), fc.nat(), fc.nat(), (list, i, j, k) => {
         const stamps = population(list).map((stamp) => stamp.peek());
         const [a, b, c] = [i, j, k].map((n) => stamps[n % stamps.length]!) as [
@@ -45,8 +45,8 @@ describe('an interval tree clock', () => {
     );
   });
 
-  it('advances with each event, and only then', () => {
-    fc.assert(
+  it('advances with each event, and only then', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         for (const stamp of population(list)) {
           expect(stamp.event().compare(stamp)).toBe('after');
@@ -57,8 +57,8 @@ describe('an interval tree clock', () => {
     );
   });
 
-  it('gives the whole interval back when all have left', () => {
-    fc.assert(
+  it('gives the whole interval back when all have left', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const whole = population(list).reduce((all, stamp) => all.join(stamp));
         const [id, events] = whole.event().toJSON();

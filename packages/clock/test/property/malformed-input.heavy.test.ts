@@ -100,16 +100,16 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     }
   };
 
-  it('round-trips', () => {
-    fc.assert(
+  it('round-trips', async () => {
+    await fc.assert(
       fc.property(sample, (bytes) => {
         expect(again(bytes)).toEqual(bytes);
       }),
     );
   });
 
-  it('with one byte changed is rejected or encodes another value', () => {
-    fc.assert(
+  it('with one byte changed is rejected or encodes another value', async () => {
+    await fc.assert(
       fc.property(sample, fc.nat(), fc.nat(255), (bytes, at, value) => {
         bytes[at % bytes.length] = value;
         refusedOrSame(bytes);
@@ -118,8 +118,8 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     );
   });
 
-  it('is rejected when truncated or followed by extra bytes', () => {
-    fc.assert(
+  it('is rejected when truncated or followed by extra bytes', async () => {
+    await fc.assert(
       fc.property(sample, (bytes) => {
         for (let end = 0; end < bytes.length; end += 1)
           expect(() => again(bytes.subarray(0, end))).toThrow(ClockError);
@@ -128,8 +128,8 @@ describe.each(Object.entries(formats))('the encoding of %s', (_name, { again, sa
     );
   });
 
-  it('with random bytes after a valid header is rejected or canonical', () => {
-    fc.assert(
+  it('with random bytes after a valid header is rejected or canonical', async () => {
+    await fc.assert(
       fc.property(sample, fc.uint8Array({ maxLength: 40 }), (bytes, noise) => {
         refusedOrSame(Uint8Array.of(bytes[0]!, ...noise));
       }),

@@ -4,8 +4,8 @@ import { sleep } from '../../src/index.ts';
 import { ManualClock } from '../../src/memory.ts';
 
 describe('the manual clock', () => {
-  it('fires every timer once, at its deadline, in the order of deadline and setting', () => {
-    fc.assert(
+  it('fires every timer once, at its deadline, in the order of deadline and setting', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ delayMs: fc.nat(20), cancel: fc.boolean() }), { maxLength: 60 }),
         fc.array(fc.nat(7), { maxLength: 20 }),

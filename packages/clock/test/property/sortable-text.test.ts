@@ -16,8 +16,8 @@ const stamps = fc.record({
 const textOf = (stamp: NodeTimestamp): string => formatSortableTimestamp(stamp, stamp.node);
 const compareText = (a: string, b: string): number => Number(a > b) - Number(a < b);
 
-it('sortable text parses back, and sorts by timestamp and then by node', () => {
-  fc.assert(
+it('sortable text parses back, and sorts by timestamp and then by node', async () => {
+  await fc.assert(
     fc.property(stamps, stamps, (a, b) => {
       expect(parseSortableTimestamp(textOf(a))).toEqual(a);
       for (const other of [b, { ...a, node: b.node }]) {

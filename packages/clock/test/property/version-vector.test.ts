@@ -33,8 +33,8 @@ function compareSets(a: Set<string>, b: Set<string>): Causality {
 }
 
 describe('a version vector', () => {
-  it('compares as the set of its updates does, before and after lists of ids are shared', () => {
-    fc.assert(
+  it('compares as the set of its updates does, before and after lists of ids are shared', async () => {
+    await fc.assert(
       fc.property(vector, vector, (a, b) => {
         const expected = compareSets(dots(a), dots(b));
         expect(a.compare(b)).toBe(expected);
@@ -45,8 +45,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('merges to the union, meets in the intersection, and reports changes', () => {
-    fc.assert(
+  it('merges to the union, meets in the intersection, and reports changes', async () => {
+    await fc.assert(
       fc.property(vector, vector, (a, b) => {
         const [before, theirs] = [dots(a), dots(b)];
         const merged = copied(a);
@@ -60,8 +60,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('names with `since` exactly the updates that another lacks', () => {
-    fc.assert(
+  it('names with `since` exactly the updates that another lacks', async () => {
+    await fc.assert(
       fc.property(vector, vector, (a, b) => {
         const missing = a
           .since(b)
@@ -74,8 +74,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('merges commutatively and associatively, without modifying clones', () => {
-    fc.assert(
+  it('merges commutatively and associatively, without modifying clones', async () => {
+    await fc.assert(
       fc.property(vector, vector, vector, (a, b, c) => {
         const join = (x: VersionVector, y: VersionVector): VersionVector => {
           const result = x.clone();
@@ -91,8 +91,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('counts each replica independently', () => {
-    fc.assert(
+  it('counts each replica independently', async () => {
+    await fc.assert(
       fc.property(fc.array(id, { maxLength: 30 }), (ids) => {
         const counted = new VersionVector();
         const expected = new Map<string, number>();
@@ -110,8 +110,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('round-trips, and equal vectors have equal encodings', () => {
-    fc.assert(
+  it('round-trips, and equal vectors have equal encodings', async () => {
+    await fc.assert(
       fc.property(vector, (a) => {
         const bytes = encodeVersionVector(a);
         expect(decodeVersionVector(bytes).compare(a)).toBe('equal');
@@ -120,8 +120,8 @@ describe('a version vector', () => {
     );
   });
 
-  it('rejects non-canonical bytes with a ClockError', () => {
-    fc.assert(
+  it('rejects non-canonical bytes with a ClockError', async () => {
+    await fc.assert(
       fc.property(vector, fc.array(fc.tuple(fc.nat(), fc.nat(255))), (a, changes) => {
         const bytes = encodeVersionVector(a);
         for (const [at, value] of changes) bytes[at % bytes.length] = value;

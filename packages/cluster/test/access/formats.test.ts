@@ -23,7 +23,7 @@ it.each([
   expect(() => parseGrant(grant)).toThrow(RangeError);
 });
 
-it('a grant without a * covers only its own name', () => {
+it('a grant without a * covers only its own name', async () => {
   const name = fc.string({ minLength: 1 }).filter((text) => !text.endsWith('*'));
   const property = fc.property(name, fc.string(), (own, suffix) => {
     const [exact, wide] = [parseGrant(`read:queue:${own}`), parseGrant(`read:queue:${own}*`)];
@@ -31,29 +31,29 @@ it('a grant without a * covers only its own name', () => {
     expect(covers(wide, 'read', 'queue', own + suffix)).toBe(true);
     expect(covers(wide, 'write', 'queue', own) || covers(wide, 'read', 'topic', own)).toBe(false);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-it('a sealed id opens only with its key and in its scope', () => {
+it('a sealed id opens only with its key and in its scope', async () => {
   const [own, other] = [new SealedIds('one'), new SealedIds('two')];
   const property = fc.property(fc.integer({ min: 1, max: 2 ** 49 }), (id) => {
     const sealed = own.seal('lease', id);
     expect(own.unseal('lease', sealed)).toBe(id);
     expect([other.unseal('lease', sealed), own.unseal('session', sealed)]).not.toContain(id);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-it('a record of format 1 and its sealed ids stay readable, and other bytes are rejected', () => {
+it('a record of format 1 and its sealed ids stay readable, and other bytes are rejected', async () => {
   const stored =
     '{"format":1,"name":"app","id":"0000001","hash":"ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad","sealKey":"00","grants":["read:key:k"],"createdAtMs":1}';
   const decode = (text: string) => decodeTokenRecord(new TextEncoder().encode(text));
   expect(decode(stored)).toMatchObject({ hash: hashOf('abc'), grants: ['read:key:k'] });
   expect(new SealedIds('00').seal('lease', 5)).toMatchInlineSnapshot(`542966535425769`);
   expect(() => decode(stored.replace('"format":1', '"format":2'))).toThrow('later release');
-  fc.assert(
+  await fc.assert(
     fc.property(
-      fc.oneof(fc.json(), fc.string()),
+      fc.oneof(fc.json({ depthSize: 'medium' }), fc.string()),
       (text) => void expect(() => decode(text)).toThrow(),
     ),
     SEEDED,

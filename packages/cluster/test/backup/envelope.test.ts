@@ -23,7 +23,7 @@ it('opens the golden file in chunks of any size', async () => {
 
 it('returns what was sealed, at every length around a block', async () => {
   const length = fc.constantFrom(9, 2 ** 16 - 1, 2 ** 16, 2 ** 16 + 1, 2 ** 17);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     length,
     fc.boolean(),
     fc.boolean(),

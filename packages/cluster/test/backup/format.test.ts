@@ -76,7 +76,7 @@ describe('the backup format of stores', () => {
     await expect(verifyBackup(abandoned)).rejects.toThrow('abandoned by its writer (no quorum)');
   });
 
-  it('decodes a page to what was encoded, and any other bytes to a RangeError', () => {
+  it('decodes a page to what was encoded, and any other bytes to a RangeError', async () => {
     const record = fc.record(
       { key: fc.uint8Array({ minLength: 1 }), values: fc.array(fc.uint8Array(), { minLength: 1 }) },
       { noNullPrototype: true },
@@ -94,8 +94,8 @@ describe('the backup format of stores', () => {
       }
       expect(encodeRecords(decoded)).toEqual(page);
     });
-    fc.assert(roundTrip, { seed: 1, numRuns: 50 });
-    fc.assert(garbage, { seed: 1, numRuns: 300 });
+    await fc.assert(roundTrip, { seed: 1, numRuns: 50 });
+    await fc.assert(garbage, { seed: 1, numRuns: 300 });
   });
 });
 
@@ -145,7 +145,7 @@ describe('object stores in a backup', () => {
     }
   });
 
-  it('decodes a damaged page to pieces within their objects, or throws a parse error', () => {
+  it('decodes a damaged page to pieces within their objects, or throws a parse error', async () => {
     const page = encodePieces([first, second]);
     const damage = fc.property(fc.nat(page.length - 1), fc.nat(255), (at, byte) => {
       let pieces: ObjectPiece[];
@@ -158,6 +158,6 @@ describe('object stores in a backup', () => {
       for (const each of pieces)
         expect(each.offset + each.bytes.length).toBeLessThanOrEqual(each.size);
     });
-    fc.assert(damage, { seed: 1, numRuns: 300 });
+    await fc.assert(damage, { seed: 1, numRuns: 300 });
   });
 });

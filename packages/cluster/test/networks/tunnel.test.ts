@@ -77,7 +77,7 @@ it('a client learns of a reply that it was too slow for, and its successor repla
   ]);
 });
 
-it('a malformed message, or one in the name of a named token, is rejected with a TypeError', () => {
+it('a malformed message, or one in the name of a named token, is rejected with a TypeError', async () => {
   const valid = ['request', CLIENT, ['message', 'echo', 1]];
   expect(decodeTunnelMessage(valid)).toBe(valid);
   expect(() => decodeTunnelMessage(['hello', 'token-k3f90az/1'])).toThrow(TypeError);
@@ -86,5 +86,7 @@ it('a malformed message, or one in the name of a named token, is rejected with a
       TypeError,
     );
   };
-  fc.assert(fc.property(fc.nat(2), fc.anything(), rejects), { seed: 1 });
+  await fc.assert(fc.property(fc.nat(2), fc.anything({ depthSize: 'medium' }), rejects), {
+    seed: 1,
+  });
 });

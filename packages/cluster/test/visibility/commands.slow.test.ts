@@ -97,7 +97,7 @@ describe('export and import', () => {
       fc.uint8Array(),
       fc.string({ unit: fc.constantFrom(...tokens), maxLength: 4 }).map((s) => Buffer.from(s)),
     );
-    const pairs = fc.sample(fc.tuple(bytes, bytes), { seed: 1, numRuns: 1_000 });
+    const pairs = await fc.sample(fc.tuple(bytes, bytes), { seed: 1, numRuns: 1_000 });
     // No key is empty, and some that begin with the byte 0 are reserved.
     const usable = pairs.filter(([[first = 0]]) => first !== 0);
     await Promise.all(

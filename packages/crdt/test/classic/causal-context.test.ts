@@ -32,8 +32,8 @@ function expected(list: readonly (readonly [number, number])[]): ReturnType<type
 }
 
 describe('a causal context', () => {
-  it('contains the dots added singly, in bulk or from another context', () => {
-    fc.assert(
+  it('contains the dots added singly, in bulk or from another context', async () => {
+    await fc.assert(
       fc.property(dots, dots, (left, right) => {
         const both = [...left, ...right];
         const one = new CausalContext();
@@ -47,8 +47,8 @@ describe('a causal context', () => {
     );
   });
 
-  it('round-trips through an encoding that omits single dots of the store', () => {
-    fc.assert(
+  it('round-trips through an encoding that omits single dots of the store', async () => {
+    await fc.assert(
       fc.property(dots, dots, fc.boolean(), (list, shown, mark) => {
         const context = contextOf([...list, ...shown]);
         const writer = new ByteWriter();

@@ -17,11 +17,13 @@ function refused(act: () => void): boolean {
 }
 
 const change = fc.record({ at: fc.nat(1_000_000), value: fc.nat(255) });
-const draws = fc.infiniteStream(fc.double({ min: 0, max: 0.999, noNaN: true }));
+const draws = fc.iterator(fc.double({ min: 0, max: 0.999, noNaN: true }), {
+  minLength: Number.POSITIVE_INFINITY,
+});
 
 describe.each(subjects)('$name', ({ type, change: mutate }) => {
-  it('survives arbitrary bytes as a state and as an update', () => {
-    fc.assert(
+  it('survives arbitrary bytes as a state and as an update', async () => {
+    await fc.assert(
       fc.property(draws, fc.array(change, { maxLength: 3 }), fc.nat(3), (chance, changes, cut) => {
         const random = (): number => chance.next().value as number;
         const replica = new DeltaReplica({ type, replica: 1, maxDeltas: 4 });

@@ -105,7 +105,7 @@ describe('the edits between two texts', () => {
     expect(editsOf(names, heading + shortened).length).toBeGreaterThan(99);
   });
 
-  it('always lead to the new text, and split no surrogate pair', () => {
+  it('always lead to the new text, and split no surrogate pair', async () => {
     const unit = fc.constantFrom(
       'a',
       'b',
@@ -121,7 +121,7 @@ describe('the edits between two texts', () => {
       '𝐁',
     );
     const texts = fc.string({ unit, maxLength: 30, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;

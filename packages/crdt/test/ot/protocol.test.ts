@@ -337,12 +337,12 @@ describe('format 1', () => {
     expect(errors).toMatchObject([{ code }]);
   });
 
-  it('rejects a message in which any field has another type', () => {
+  it('rejects a message in which any field has another type', async () => {
     const messages: Record<string, unknown>[] = [...golden.requests, ...golden.responses];
     const property = fc.property(
       fc.constantFrom(...messages),
       fc.nat(),
-      fc.anything(),
+      fc.anything({ depthSize: 'medium' }),
       (message, index, value) => {
         const fields = Object.keys(message);
         const field = fields[index % fields.length]!;
@@ -351,7 +351,7 @@ describe('format 1', () => {
         expect(() => decodeMessage({ ...message, [field]: value })).toThrow(/invalid/);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    await fc.assert(property, { seed: 1, numRuns: 200 });
   });
 });
 

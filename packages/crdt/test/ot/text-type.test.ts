@@ -39,9 +39,9 @@ describe('for random texts and operations', () => {
   }
 
   /** `a` and `b` are concurrent, and `next` follows `a`. */
-  function forAll(
+  async function forAll(
     check: (text: string, a: TextComponent[], b: TextComponent[], next: TextComponent[]) => void,
-  ): void {
+  ): Promise<void> {
     const property = fc.property(
       fc.string({ unit, maxLength: 12 }),
       steps,
@@ -52,11 +52,11 @@ describe('for random texts and operations', () => {
         check(text, a, fitting(text, drawn[1]), fitting(apply(text, a), drawn[2]));
       },
     );
-    fc.assert(property, { seed: 1995, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1995, numRuns: 1_000 });
   }
 
-  it('every function agrees with ot-text-unicode', () => {
-    forAll((text, ...raw) => {
+  it('every function agrees with ot-text-unicode', async () => {
+    await forAll((text, ...raw) => {
       // The reference changes its argument.
       const [a, b, next] = structuredClone(raw).map((each) =>
         reference.normalize(each),
@@ -71,8 +71,8 @@ describe('for random texts and operations', () => {
     });
   });
 
-  it('concurrent operations converge (TP1), and a composition has the effect of its parts', () => {
-    forAll((text, a, b, next) => {
+  it('concurrent operations converge (TP1), and a composition has the effect of its parts', async () => {
+    await forAll((text, a, b, next) => {
       const afterA = apply(text, a);
       expect(apply(afterA, transform(b, a, 'right'))).toBe(
         apply(apply(text, b), transform(a, b, 'left')),

@@ -36,7 +36,7 @@ const empty = () => new Document({ replica: 1, schema: { body: content(schema) }
 
 it('any imported document is exported unchanged, and opens unchanged in an editor', () =>
   fc.assert(
-    fc.asyncProperty(json, async (given) => {
+    fc.property(json, async (given) => {
       const document = empty();
       document.change(({ body }) => importContent(body, given));
       expect(exportContent(document.value.body, schema)).toEqual(given);

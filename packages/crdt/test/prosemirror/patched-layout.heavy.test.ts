@@ -45,7 +45,7 @@ function act(user: User, other: User, { action, mark, block, offsets }: Step): v
 
 it('after concurrent formatting, editors show what a loaded copy has', async () => {
   const steps = fc.noBias(fc.array(step, { minLength: 40, maxLength: 40 }));
-  const property = fc.asyncProperty(steps, async (all) => {
+  const property = fc.property(steps, async (all) => {
     // The first block is a leaf of the stored tree, and the second has explicit delimiters.
     const [ann, ben] = await start([p('abcde'), p('fghij')], new User(1), new User(2));
     for (const each of all) {

@@ -855,14 +855,14 @@ describe('the records of format 1', () => {
     expect(decodeErasure(erasure.data)).toEqual({ stream: 'crdt-rooms/room/a', fromVersion: 4 });
   });
 
-  it('are decoded or rejected with an error code, whatever their bytes', () => {
+  it('are decoded or rejected with an error code, whatever their bytes', async () => {
     const types = fc.constantFrom('snapshot', 'update', 'part', 'other', 'presence', 'recheck');
     const bytes = fc.uint8Array({ max: 3 }).map((rest) => Uint8Array.of(1, ...rest));
     const fields = {
       format: fc.constant(1),
       server: fc.string(),
-      rooms: fc.jsonValue(),
-      ttlMs: fc.jsonValue(),
+      rooms: fc.jsonValue({ depthSize: 'medium' }),
+      ttlMs: fc.jsonValue({ depthSize: 'medium' }),
     };
     const decoders = [
       (type: string, data: unknown) => decodeSignal({ type, data }),
@@ -873,7 +873,7 @@ describe('the records of format 1', () => {
     ];
     const property = fc.property(
       types,
-      fc.oneof(bytes, fc.jsonValue(), fc.record(fields)),
+      fc.oneof(bytes, fc.jsonValue({ depthSize: 'medium' }), fc.record(fields)),
       (type, data) => {
         for (const decode of decoders) {
           try {
@@ -884,7 +884,7 @@ describe('the records of format 1', () => {
         }
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });
 

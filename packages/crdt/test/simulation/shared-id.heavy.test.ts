@@ -1,6 +1,7 @@
 /** Several writers with one replica id, under random orders of edits and partitions. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
 import type { Text } from '../../src/index.ts';
 import type { Replicable } from '../../src/sync.ts';
@@ -68,8 +69,8 @@ function withoutPast(text: Text): Replicable {
 }
 
 describe('writers that share an id across partitions', () => {
-  it('converge to a text with every character exactly once', () => {
-    fc.assert(
+  it('converge to a text with every character exactly once', async () => {
+    await fc.assert(
       fc.property(history, (each) => {
         expect(faultOf(each)).toBeUndefined();
       }),
@@ -81,8 +82,8 @@ describe('writers that share an id across partitions', () => {
     expect(faultOf(written(latencyMs, steps))).toBeUndefined();
   });
 
-  it('would diverge without dependency checksums', () => {
-    const found = fc.check(
+  it('would diverge without dependency checksums', async () => {
+    const found = await checkProperty(
       fc.property(history, (each) => faultOf(each, withoutPast) === undefined),
       { numRuns: 300, endOnFailure: true },
     );

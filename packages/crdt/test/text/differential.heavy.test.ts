@@ -160,9 +160,9 @@ function remember(author: Author, ids: string[], at: number): void {
 type StepOf = typeof step extends fc.Arbitrary<infer Step> ? Step : never;
 
 describe('a text and its reference model', () => {
-  it('agree after every edit and merge, for any replica ids', () => {
+  it('agree after every edit and merge, for any replica ids', async () => {
     const replicas = fc.shuffledSubarray([0, 1, 77, 2 ** 32 - 1], { minLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(replicas, fc.array(step, { maxLength: 60 }), (names, steps) => {
         const group = new Group(names);
         for (const one of steps) {
@@ -180,8 +180,8 @@ describe('a text and its reference model', () => {
     );
   });
 
-  it('reported changes turn the old text into the new one', () => {
-    fc.assert(
+  it('reported changes turn the old text into the new one', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const group = new Group([3, 1, 2, 4]);
         const mirrors = group.authors.map(() => '');
@@ -198,8 +198,8 @@ describe('a text and its reference model', () => {
     );
   });
 
-  it('an anchor stays with its character at every replica', () => {
-    fc.assert(
+  it('an anchor stays with its character at every replica', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), fc.nat(1000), (steps, at) => {
         const group = new Group([3, 1, 2, 4]);
         const [first, second] = group.authors as [Author, Author];

@@ -94,23 +94,26 @@ describe('an update that one replica accepts', () => {
 });
 
 describe('hostile bytes', () => {
-  it.each(kinds)('a corrupted update of %s is applied or rejected without harm', (_, make) => {
-    const update = make().updateSince();
-    const change = fc.record({ at: fc.nat(update.length - 1), value: fc.nat(255) });
-    fc.assert(
-      fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(9), (changes, cut) => {
-        const bytes = update.slice(0, update.length - cut);
-        for (const { at, value } of changes) bytes[at] = value;
-        const text = new Text({ replica: 9, pruning });
-        refused(() => text.apply(bytes));
-        isSound(text);
-      }),
-      { numRuns: 2000 },
-    );
-  });
+  it.each(kinds)(
+    'a corrupted update of %s is applied or rejected without harm',
+    async (_, make) => {
+      const update = make().updateSince();
+      const change = fc.record({ at: fc.nat(update.length - 1), value: fc.nat(255) });
+      await fc.assert(
+        fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(9), (changes, cut) => {
+          const bytes = update.slice(0, update.length - cut);
+          for (const { at, value } of changes) bytes[at] = value;
+          const text = new Text({ replica: 9, pruning });
+          refused(() => text.apply(bytes));
+          isSound(text);
+        }),
+        { numRuns: 2000 },
+      );
+    },
+  );
 
-  it('random bytes cause no harm as an update or as a saved text', () => {
-    fc.assert(
+  it('random bytes cause no harm as an update or as a saved text', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const text = new Text({ replica: 9, pruning });
         refused(() => text.apply(bytes));

@@ -150,13 +150,13 @@ function prunedText(): { alice: Text; bob: Text; early: VersionVector } {
 }
 
 describe('a pruned text', () => {
-  it('has the same characters and ids as an unpruned one, under any pruning schedule', () => {
+  it('has the same characters and ids as an unpruned one, under any pruning schedule', async () => {
     let forgotten = 0;
     const replicas = fc.shuffledSubarray([0, 1, 77, 2 ** 32 - 1], {
       minLength: COPIES,
       maxLength: COPIES,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(replicas, fc.array(step, { maxLength: 60, size: 'max' }), (names, steps) => {
         const pairs = names.map((name) => new Pair(name, names));
         for (const one of steps) perform(pairs, one);
@@ -342,9 +342,9 @@ describe('the stable cut', () => {
     return a === b || graph.parents(b).some((parent) => isBefore(graph, a, parent));
   }
 
-  it('is the newest critical event that every replica has reported', () => {
+  it('is the newest critical event that every replica has reported', async () => {
     const made = fc.record({ who: fc.nat(2), merges: fc.boolean(), from: fc.nat(2) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(made, { maxLength: 24 }), fc.nat(25), (steps, reportedAt) => {
         const graph = new EventGraph();
         const heads: number[][] = [[], [], []];

@@ -11,8 +11,8 @@ const step = fc.record({
 });
 
 describe('an earlier version', () => {
-  it('reads identically on every replica that has its events, also after a reload', () => {
-    fc.assert(
+  it('reads identically on every replica that has its events, also after a reload', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const texts = [1, 2, 3].map((replica) => new Text({ replica })) as [Text, Text, Text];
         const versions: { known: VersionVector; text: string }[] = [];

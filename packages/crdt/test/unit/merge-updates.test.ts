@@ -41,9 +41,9 @@ describe.each([
   ['a text', openText, mergeUpdates],
   ['a document', openDocument, documents.mergeUpdates],
 ])('the merged updates of %s', (_name, open, merge) => {
-  it('equal the updates in any order and grouping, and need no buffer', () => {
+  it('equal the updates in any order and grouping, and need no buffer', async () => {
     const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(99), fc.nat(5), fc.nat()), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) => {
         const replicas = [open(1), open(2), open(3)];
         const stored: [order: number, update: Uint8Array][] = [];
@@ -114,9 +114,9 @@ describe.each([
   });
 });
 
-it('overlapping saves of a text, cut anywhere, merge to the size of one', () => {
+it('overlapping saves of a text, cut anywhere, merge to the size of one', async () => {
   const keys = fc.array(fc.tuple(fc.nat(3), fc.boolean(), fc.nat(40)), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, (keys) => {
       const text = new Text({ replica: 1 });
       const saves: Uint8Array[] = [];

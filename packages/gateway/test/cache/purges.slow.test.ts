@@ -146,7 +146,7 @@ describe('a purge', () => {
     await expect(a.purge({ url: '/a' })).rejects.toMatchObject({ code: 'GATEWAY_CLOSED' });
   });
 
-  it('from a peer is decoded unchanged or rejected', () => {
+  it('from a peer is decoded unchanged or rejected', async () => {
     const entry = { id: 'x-1', hops: 0, kind: 'url', value: '/a', hostname: '' };
     const batch = { process: 'x', uptimeMs: 1, hasGap: false, entries: [entry] };
     expect(decodeBatch(batch)).toEqual(batch);
@@ -157,7 +157,7 @@ describe('a purge', () => {
         name in entry ? { entries: [{ ...entry, [name]: value }] } : { [name]: value };
       expect(() => decodeBatch({ ...batch, ...changed })).toThrow(TypeError);
     });
-    fc.assert(property, { seed: 54 });
+    await fc.assert(property, { seed: 54 });
   });
 });
 

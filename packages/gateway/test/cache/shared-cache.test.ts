@@ -324,7 +324,7 @@ describe('privacy', () => {
       isConcurrent: fc.boolean(),
       skippedSeconds: fc.constantFrom(0, 70),
     });
-    const property = fc.asyncProperty(run, async ({ reason, control, demand, ...timing }) => {
+    const property = fc.property(run, async ({ reason, control, demand, ...timing }) => {
       const path = `/${edges.requests.length}`;
       const isPrivate = reason.startsWith('private');
       edges.reply = ({ headers }) => ({

@@ -152,15 +152,21 @@ describe('active gateways', () => {
     expect([closed(b), b.status().flows[0]?.requests]).toEqual([1, 1]);
   });
 
-  it('accept only well-formed health reports', () => {
-    const report = fc.record({ route: fc.anything(), address: fc.anything() });
-    const property = fc.property(fc.oneof(fc.anything(), report), (plain) => {
-      const { route, address } = Object(plain);
-      const isValid = typeof route === 'string' && typeof address === 'string';
-      if (isValid) expect(decodeReport(plain)).toEqual({ route, address });
-      else expect(() => decodeReport(plain)).toThrow('a health report');
+  it('accept only well-formed health reports', async () => {
+    const report = fc.record({
+      route: fc.anything({ depthSize: 'medium' }),
+      address: fc.anything({ depthSize: 'medium' }),
     });
-    fc.assert(property, { seed: 1 });
+    const property = fc.property(
+      fc.oneof(fc.anything({ depthSize: 'medium' }), report),
+      (plain) => {
+        const { route, address } = Object(plain);
+        const isValid = typeof route === 'string' && typeof address === 'string';
+        if (isValid) expect(decodeReport(plain)).toEqual({ route, address });
+        else expect(() => decodeReport(plain)).toThrow('a health report');
+      },
+    );
+    await fc.assert(property, { seed: 1 });
   });
 });
 

@@ -88,8 +88,8 @@ describe('a bounded load', () => {
   const steps = fc.array(fc.record({ key: fc.nat(20), ends: fc.nat(3) }), { maxLength: 150 });
   const factors = fc.constantFrom(1, 1.1, 1.25, 2);
   // Tochemey/goakt#1009: a cluster that grew had "not enough room".
-  it('is never above its bound, and places every request, also while the cluster grows', () => {
-    fc.assert(
+  it('is never above its bound, and places every request, also while the cluster grows', async () => {
+    await fc.assert(
       fc.property(steps, factors, fc.integer({ min: 1, max: 8 }), (history, factor, count) => {
         const all = Array.from({ length: count }, (_, i) => ({ id: `${i}`, weight: 1 + (i % 3) }));
         const balancer = new BoundedLoad({ epoch: 0, nodes: all.slice(0, 1), factor });

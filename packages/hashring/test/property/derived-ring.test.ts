@@ -18,7 +18,7 @@ const change = fc.record({
 
 it.each([HashRing, MultiProbe, Directory])(
   'any change of a ring equals a fresh one (%#)',
-  (Ring) => {
+  async (Ring) => {
     const property = fc.property(fc.array(change), (changes) => {
       let view: RingView = new Ring({ epoch: 0, nodes: ['d0'], points: 6 });
       for (const { weights, ...settings } of changes) {
@@ -27,7 +27,7 @@ it.each([HashRing, MultiProbe, Directory])(
         expect(pointsIn(view)).toBe(pointsIn(new Ring(JSON.parse(JSON.stringify(view)))));
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 30 });
+    await fc.assert(property, { seed: 1, numRuns: 30 });
   },
 );
 

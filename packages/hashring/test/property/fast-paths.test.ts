@@ -6,8 +6,8 @@ import { murmur3 } from '../../src/internal.ts';
 
 const keys = fc.string({ unit: fc.constantFrom(...'abcdefgh:0\x7f\x80é😀', '\ud800') });
 
-it('a string has the position of its UTF-8 bytes', () => {
-  fc.assert(
+it('a string has the position of its UTF-8 bytes', async () => {
+  await fc.assert(
     fc.property(keys, fc.nat(2 ** 32 - 1), (key, seed) => {
       const ring = new HashRing({ epoch: 1, nodes: ['a'], points: 1, seed });
       expect(ring.positionOf(key)).toBe(murmur3(new TextEncoder().encode(key), seed));
@@ -16,9 +16,9 @@ it('a string has the position of its UTF-8 bytes', () => {
   );
 });
 
-it('a short preference list is the start of the longest one', () => {
+it('a short preference list is the start of the longest one', async () => {
   const weights = fc.array(fc.nat(2), { maxLength: 11 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, weights, fc.integer({ min: 1, max: 9 }), (key, others, count) => {
       const nodes = [1, ...others].map((weight, id) => ({ id: `${id}`, weight }));
       const ring = new HashRing({ epoch: 1, nodes, points: 3 });

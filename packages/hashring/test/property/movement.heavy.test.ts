@@ -22,8 +22,8 @@ function follow(make: Make, history: readonly (readonly number[])[]): View[] {
 }
 
 describe('no key moves between nodes that stay', () => {
-  it.each(Object.entries(consistent))('%s', (_, make) => {
-    fc.assert(
+  it.each(Object.entries(consistent))('%s', async (_, make) => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const views = follow(make, history);
         for (const [i, after] of views.slice(1).entries()) {
@@ -43,9 +43,9 @@ describe('no key moves between nodes that stay', () => {
 });
 
 describe('placement is deterministic', () => {
-  it.each(Object.entries(placements))('%s: regardless of node order', (_, make) => {
+  it.each(Object.entries(placements))('%s: regardless of node order', async (_, make) => {
     const nodes = nodesOf([0, 1, 2, 3, 4, 5]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(nodes, { minLength: 6 }), fc.nat(), (shuffled, epoch) => {
         const [one, other] = [make({ epoch, nodes }), make({ epoch, nodes: shuffled })];
         expect(JSON.stringify(other)).toBe(JSON.stringify(one));
@@ -55,8 +55,8 @@ describe('placement is deterministic', () => {
     );
   });
 
-  it.each(Object.entries(placements))('%s: after serialization', (_, make) => {
-    fc.assert(
+  it.each(Object.entries(placements))('%s: after serialization', async (_, make) => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const view = follow(make, history).at(-1)!;
         const sent = make(JSON.parse(JSON.stringify(view)));
@@ -97,8 +97,8 @@ describe('on average a new node takes its share, and no other keys move', () => 
 });
 
 describe('slots', () => {
-  it('stay balanced, and as few as possible move', () => {
-    fc.assert(
+  it('stay balanced, and as few as possible move', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const views = follow(
           (options) => new Slots({ slots: 1_000, ...options }),

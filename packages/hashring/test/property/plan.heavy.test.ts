@@ -52,8 +52,8 @@ it('adjacent regions move as one', () => {
 });
 
 describe.each(Object.entries(placements))('%s', (name, make) => {
-  it('by keys, and nothing moves twice', () => {
-    fc.assert(
+  it('by keys, and nothing moves twice', async () => {
+    await fc.assert(
       fc.property(members, members, copies, (nodes, others, count) => {
         const before = make({ epoch: 1, nodes });
         const after = nextView(before, { epoch: 2, nodes: others });
@@ -71,7 +71,7 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
     );
   });
 
-  it('by regions, for those that have them', () => {
+  it('by regions, for those that have them', async () => {
     const view = make({ epoch: 1, nodes: ['a', 'b'] });
     if (!view.borders) {
       expect(() => planMigration(view, nextView(view, { epoch: 2 }))).toThrow(
@@ -79,7 +79,7 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
       );
       return;
     }
-    fc.assert(
+    await fc.assert(
       fc.property(members, members, copies, (nodes, others, count) => {
         const before = make({ epoch: 1, nodes });
         const after = nextView(before, { epoch: 2, nodes: others });

@@ -14,8 +14,8 @@ const members = fc.uniqueArray(
 const fewKeys = keys.slice(0, 20);
 
 describe.each(Object.entries(placements))('%s', (name, make) => {
-  it('gives different nodes, the owner first, over as many zones as there are', () => {
-    fc.assert(
+  it('gives different nodes, the owner first, over as many zones as there are', async () => {
+    await fc.assert(
       fc.property(members, fc.integer({ min: 1, max: 5 }), (nodes, count) => {
         const view = make({ epoch: 1, nodes });
         const zoneOf = new Map(nodes.map(({ id, zone }) => [id, zone]));
@@ -41,9 +41,9 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
     }
   });
 
-  it('changes at most one entry when a node is removed, with or without zones', () => {
+  it('changes at most one entry when a node is removed, with or without zones', async () => {
     if (!(name in consistent)) return;
-    fc.assert(
+    await fc.assert(
       fc.property(members, fc.integer({ min: 1, max: 4 }), fc.nat(), (nodes, count, pick) => {
         fc.pre(nodes.length > 1);
         const before = make({ epoch: 1, nodes });
@@ -64,8 +64,8 @@ describe.each(Object.entries(placements))('%s', (name, make) => {
 describe('when the owner of a key is gone', () => {
   it.each(Object.entries(consistent))(
     '%s: with more copies than zones, the new has one',
-    (_, make) => {
-      fc.assert(
+    async (_, make) => {
+      await fc.assert(
         fc.property(members, (nodes) => {
           fc.pre(nodes.length > 1);
           const before = make({ epoch: 1, nodes });
@@ -82,8 +82,8 @@ describe('when the owner of a key is gone', () => {
     },
   );
 
-  it.each(Object.entries(placements))('%s: a remaining replica is found', (_, make) => {
-    fc.assert(
+  it.each(Object.entries(placements))('%s: a remaining replica is found', async (_, make) => {
+    await fc.assert(
       fc.property(members, fc.integer({ min: 1, max: 4 }), members, (nodes, copies, others) => {
         const before = make({ epoch: 1, nodes });
         const after = nextView(before, { epoch: 2, nodes: others });

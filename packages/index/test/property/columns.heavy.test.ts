@@ -53,7 +53,7 @@ it('bitmaps and Parquet scans select the rows that a loop does', async () => {
     { name: fc.tuple(operator, VALUES.name), size: fc.tuple(operator, VALUES.size) },
     { requiredKeys: [] },
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(row, { maxLength: 30, size: 'max' }),
     fc.array(tests, { maxLength: 2 }),
     async (drawn, any) => {
@@ -193,7 +193,7 @@ it('a damaged file is read or rejected with a typed error, and a failing source 
   // Without our name in the footer the checksums do not apply, as for another writer's file.
   const foreign = Buffer.from(bytes);
   foreign.write('#', foreign.lastIndexOf('@ds/index'));
-  const property = fc.asyncProperty(fc.nat(bytes.length - 1), fc.nat(255), async (at, byte) => {
+  const property = fc.property(fc.nat(bytes.length - 1), fc.nat(255), async (at, byte) => {
     const damaged = new Uint8Array(bytes).with(at, byte);
     if ((await read(damaged)) === 'no error' && at < footer)
       expect(await rowsOf(await openParquet(damaged))).toEqual(ROWS);

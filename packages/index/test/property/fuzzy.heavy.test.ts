@@ -30,7 +30,7 @@ it.each([undefined, 'tenant'])(
       filters: ['tenant'],
       partitionBy,
     });
-    const words = fc.sample(word, 2_000);
+    const words = await fc.sample(word, { numRuns: 2_000 });
     await index.write(
       words.map((letters, at) => ({
         type: 'put',
@@ -46,6 +46,6 @@ it.each([undefined, 'tenant'])(
       // About one for each of the 32 partitions.
       expect(range.mock.calls.length).toBeLessThan(40);
     };
-    fc.assert(fc.property(word, fc.constantFrom(1, 2), agrees), { numRuns: 25 });
+    await fc.assert(fc.property(word, fc.constantFrom(1, 2), agrees), { numRuns: 25 });
   },
 );

@@ -16,7 +16,7 @@ it('paths are as short as those of Bellman-Ford, also under a depth limit', asyn
     maxLength: 25,
     size: 'max',
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     edges,
     fc.boolean(),
     fc.option(fc.nat(4), { nil: undefined }),

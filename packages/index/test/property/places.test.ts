@@ -36,7 +36,7 @@ async function open(all: readonly Point[]) {
 }
 
 it('nearest and radius queries agree with geokdbush and with a scan', async () => {
-  const property = fc.asyncProperty(points, point, radius, async (all, center, km) => {
+  const property = fc.property(points, point, radius, async (all, center, km) => {
     const index = await open(all);
     const tree = new KDBush(all.length);
     for (const { lat, lon } of all) tree.add(lon, lat);
@@ -63,7 +63,7 @@ it('nearest and radius queries agree with geokdbush and with a scan', async () =
 });
 
 it('a box may cross the antimeridian and include a pole', async () => {
-  const property = fc.asyncProperty(points, point, point, async (all, a, b) => {
+  const property = fc.property(points, point, point, async (all, a, b) => {
     const box = {
       south: Math.min(a.lat, b.lat),
       north: Math.max(a.lat, b.lat),
@@ -87,7 +87,7 @@ it('a box may cross the antimeridian and include a pole', async () => {
   await fc.assert(property, { numRuns: 40 });
 });
 
-it('a point is in its cells, and five quadtree levels are two geohash characters', () => {
+it('a point is in its cells, and five quadtree levels are two geohash characters', async () => {
   const property = fc.property(point, (each) => {
     const box = geohashBox(geohash(each, 10));
     expect(quadkeyBox(quadkey(each, 25))).toEqual(box);
@@ -98,7 +98,7 @@ it('a point is in its cells, and five quadtree levels are two geohash characters
       each.lon <= box.east,
     ]).not.toContain(false);
   });
-  fc.assert(property);
+  await fc.assert(property);
   expect(geohashNeighbors('zzz')).toEqual(['bpb', 'bp8', 'zzx', 'zzw', 'zzy']);
   expect(placeKey({ lat: 57.64911, lon: 10.40744 }, 'x')).toBe('u4pruydqq/x');
 });

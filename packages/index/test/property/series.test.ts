@@ -8,7 +8,7 @@ import { codeOf } from '../failure.ts';
 const open = (partitionMs = 1_000) =>
   openSeriesIndex({ store: new MemoryStore(), name: 's', partitionMs });
 
-it('compression is lossless', () => {
+it('compression is lossless', async () => {
   const times = fc.uniqueArray(fc.integer({ min: -MAX_MAGNITUDE, max: MAX_MAGNITUDE }), {
     minLength: 1,
   });
@@ -26,7 +26,7 @@ it('compression is lossless', () => {
       expect(decodeChunk(encodeChunk(samples))).toEqual(samples);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it('a regular series with two decimals takes about a byte per sample', () => {
@@ -45,7 +45,7 @@ it('late, repeated and deleted samples give the same results as a map', async ()
     fc.constantFrom(1, 3, -2),
     fc.option(fc.integer(), { freq: 4 }),
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(burst),
     time,
     time,

@@ -22,7 +22,7 @@ it('fuzzy, prefix and suffix queries find exactly the matching words', async () 
     minLength: 1,
     maxLength: 4,
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.uniqueArray(word, { maxLength: 60, size: 'max' }),
     word,
     async (words, query) => {
@@ -56,7 +56,7 @@ it('any query gives a result or a typed error', async () => {
       expect(error).toBeInstanceOf(IndexError);
     }
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 it('an unfinished merge changes no result', async () => {

@@ -93,7 +93,7 @@ it('every substring of unspaced text is found and highlighted, in every syntax',
     fc.string({ unit, minLength: 1 }),
     fc.string({ unit }),
   );
-  const property = fc.asyncProperty(parts, async ([before, query, after]) => {
+  const property = fc.property(parts, async ([before, query, after]) => {
     const body = before + query + after;
     const index = await open(body);
     for (const syntax of ['query', 'all', 'typeahead'] as const) {
@@ -220,7 +220,7 @@ it('characters that compose with their neighbours do not shift a later highlight
     const matches = index.highlight('word', { body: `${before} word ${before}` });
     expect(matches).toMatchObject([{ start: before.length + 1, text: 'word' }]);
   });
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: 300,
     examples: [['ㅋㅋㅠㅠ'], ['ท\u0e4dา'], ['e\u00adﾞ\u200d\u0301']],
   });

@@ -2,12 +2,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseExactJson, RepeatedKeys } from '../../src/index.ts';
 
-it('accepts everything that JSON.stringify writes', () => {
-  const roundTrips = fc.property(fc.jsonValue(), (value) => {
+it('accepts everything that JSON.stringify writes', async () => {
+  const roundTrips = fc.property(fc.jsonValue({ depthSize: 'medium' }), (value) => {
     const text = JSON.stringify(value, null, 1);
     expect(parseExactJson(text)).toEqual(JSON.parse(text));
   });
-  fc.assert(roundTrips, { seed: 1, numRuns: 300 });
+  await fc.assert(roundTrips, { seed: 1, numRuns: 300 });
 });
 
 it.each(['1.10', '1E3', '100000000000000000000000', '0.10000000000000001', '["a:", "1e999"]'])(

@@ -65,9 +65,12 @@ it.each([
   expect(traceContextOf(plain)).toBeUndefined();
 });
 
-it('any value is either ignored or copied unchanged', () => {
-  const values = fc.oneof(fc.anything(), fc.dictionary(fc.stringMatching(/^[a-z]+$/), fc.string()));
-  fc.assert(
+it('any value is either ignored or copied unchanged', async () => {
+  const values = fc.oneof(
+    fc.anything({ depthSize: 'medium' }),
+    fc.dictionary(fc.stringMatching(/^[a-z]+$/), fc.string()),
+  );
+  await fc.assert(
     fc.property(values, (plain) => {
       const context = traceContextOf(plain);
       if (context !== undefined) expect(context).toEqual(plain);

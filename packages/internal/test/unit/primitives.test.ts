@@ -11,7 +11,7 @@ it('a backoff doubles up to its bound, however many attempts there were', () => 
   ]);
 });
 
-it('XXH32 is the same with and without a view, at any offset', () => {
+it('XXH32 is the same with and without a view, at any offset', async () => {
   const same = fc.property(
     fc.uint8Array({ maxLength: 290, size: 'max' }),
     fc.nat(8),
@@ -23,7 +23,7 @@ it('XXH32 is the same with and without a view, at any offset', () => {
       expect(hash).toBe(xxh32(bytes.subarray(start), 0, data.length, 7));
     },
   );
-  fc.assert(same, RUNS);
+  await fc.assert(same, RUNS);
 });
 
 it('base64 is the same with and without Buffer', () => {
@@ -83,7 +83,7 @@ describe('the call layer', () => {
     expect(sessions.find('b', sessions.get('a')!.token)).toBeUndefined();
   });
 
-  it('admits no number twice, however far the numbers jump', () => {
+  it('admits no number twice, however far the numbers jump', async () => {
     const numbers = fc.array(fc.tuple(fc.nat(3), fc.nat(3)).map(([lap, at]) => lap * 8192 + at));
     const once = fc.property(numbers, (sequences) => {
       const { window } = new Sessions(() => 0).open('a', 1);
@@ -91,13 +91,13 @@ describe('the call layer', () => {
       expect(admitted).toEqual([...new Set(admitted)]);
       expect(admitted[0]).toBe(sequences[0]);
     });
-    fc.assert(once, RUNS);
+    await fc.assert(once, RUNS);
   });
 
-  it('rejects a frame with any malformed call', () => {
+  it('rejects a frame with any malformed call', async () => {
     const decode = callDecoder(tuple(positive, text), tuple(positive));
     expect(decode(['calls', 1, [[1, 'x']]])).toHaveLength(3);
-    const rejects = fc.property(fc.jsonValue(), (plain) => {
+    const rejects = fc.property(fc.jsonValue({ depthSize: 'medium' }), (plain) => {
       expect(() => decode(plain)).toThrow(TypeError);
       expect(() =>
         decode([
@@ -110,6 +110,6 @@ describe('the call layer', () => {
         ]),
       ).toThrow(TypeError);
     });
-    fc.assert(rejects, RUNS);
+    await fc.assert(rejects, RUNS);
   });
 });

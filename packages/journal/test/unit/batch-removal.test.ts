@@ -20,7 +20,7 @@ const RECORD = fc.record({
   isRemoved: fc.boolean(),
 });
 
-it('a batch without some records has the bytes of a batch that never had them', () => {
+it('a batch without some records has the bytes of a batch that never had them', async () => {
   const property = fc.property(fc.array(RECORD, { minLength: 1, maxLength: 12 }), (records) => {
     const entries = records.map(({ stream, isRemoved, ...record }, offset) => {
       const version = 2 ** 33 + offset;
@@ -32,7 +32,7 @@ it('a batch without some records has the bytes of a batch that never had them', 
     if (kept.length === 0) expect(rest).toBeUndefined();
     else expect([...rest!]).toEqual([...encodeBatch(kept, 1_800_000_000_000)]);
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });
 
 it.each([0, 2 ** 48 - 1])('steps of retention and of a purge are maintenance at time %i', (now) => {

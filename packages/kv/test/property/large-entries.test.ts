@@ -9,14 +9,14 @@ const entry = fc.record(
   { requiredKeys: ['key', 'value', 'version'] },
 );
 
-it('a large entry decodes to the same fields as a small one', () => {
+it('a large entry decodes to the same fields as a small one', async () => {
   const decodes = fc.property(entry, (each) => {
     expect(decodeLargeEntry(encodeLargeEntry(each))).toEqual(encodeEntry(each));
   });
-  fc.assert(decodes, { seed: 1 });
+  await fc.assert(decodes, { seed: 1 });
 });
 
-it('arbitrary bytes decode, or are reported as corrupt', () => {
+it('arbitrary bytes decode, or are reported as corrupt', async () => {
   const isHandled = fc.property(bytes, (input) => {
     try {
       expect(decodeLargeEntry(input)).toHaveLength(4);
@@ -24,5 +24,5 @@ it('arbitrary bytes decode, or are reported as corrupt', () => {
       expect(error).toMatchObject({ code: 'KV_CORRUPT' });
     }
   });
-  fc.assert(isHandled, { seed: 1 });
+  await fc.assert(isHandled, { seed: 1 });
 });

@@ -22,8 +22,8 @@ function merged(a: string, b: string): string {
   return result.toString();
 }
 
-it('bookmarks are cookie-safe, round-trip and merge in any order', () => {
-  fc.assert(
+it('bookmarks are cookie-safe, round-trip and merge in any order', async () => {
+  await fc.assert(
     fc.property(bookmark, bookmark, (a, b) => {
       expect(a).toMatch(/^[\w-]*$/);
       expect(merged(a, a)).toBe(a);
@@ -40,10 +40,12 @@ it('a bookmark of 32 sources with ids of 48 letters fits 4 KiB', () => {
   expect(result.toString().length).toBeLessThanOrEqual(4096);
 });
 
-it('malformed text is KV_INVALID_BOOKMARK', () => {
-  const json = fc.json().map((text) => Buffer.from(text).toString('base64url'));
+it('malformed text is KV_INVALID_BOOKMARK', async () => {
+  const json = fc
+    .json({ depthSize: 'medium' })
+    .map((text) => Buffer.from(text).toString('base64url'));
   const truncated = bookmark.map((text) => text.slice(0, -1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), json, truncated).filter(Boolean), (text) => {
       expect(() => new Bookmark(text)).toThrow(
         expect.objectContaining({ code: 'KV_INVALID_BOOKMARK' }),
@@ -53,9 +55,9 @@ it('malformed text is KV_INVALID_BOOKMARK', () => {
   );
 });
 
-it('a header round-trips, and any flipped bit or truncation is detected', () => {
+it('a header round-trips, and any flipped bit or truncation is detected', async () => {
   const uint48 = fc.integer({ min: 0, max: 2 ** 48 - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(uint48, uint48, fc.nat(21 * 8 - 1), (id, sequence, bit) => {
       const bytes = encodeHeader({ id, sequence });
       expect(decodeHeader(bytes)).toEqual({ id, sequence });
@@ -74,14 +76,15 @@ it('a range holds exactly the keys that satisfy every bound', async () => {
       .array(fc.constantFrom(0, 1, 255), { minLength, maxLength: 3 })
       .map((list) => Uint8Array.from(list));
   const kv = await openKv({ store: new MemoryStore() });
-  await Promise.all(fc.sample(key(1), runs).map((each) => kv.put(each, '')));
+  const sampled = await fc.sample(key(1), runs);
+  await Promise.all(sampled.map((each) => kv.put(each, '')));
   const all = (await kv.range()).entries.map((entry) => entry.key);
   const bounds = fc.record(
     { gt: key(0), gte: key(0), lt: key(0), lte: key(0), prefix: key(0) },
     { requiredKeys: [] },
   );
   await fc.assert(
-    fc.asyncProperty(bounds, async (given) => {
+    fc.property(bounds, async (given) => {
       const { gt, gte, lt, lte, prefix = [] } = given;
       const expected = all.filter(
         (each) =>

@@ -15,14 +15,14 @@ const message = fc.record({
   events: fc.array(fc.record({ type: fc.constantFrom('PUT', 'DELETE'), kv }), { minLength: 1 }),
 });
 
-it('a message is decoded as it was encoded', () => {
+it('a message is decoded as it was encoded', async () => {
   const property = fc.property(message, (fields) => {
     expect(decode(response, encode(response, fields))).toEqual(fields);
   });
-  fc.assert(property, SETTINGS);
+  await fc.assert(property, SETTINGS);
 });
 
-it('a damaged message is decoded or rejected with a RangeError', () => {
+it('a damaged message is decoded or rejected with a RangeError', async () => {
   const property = fc.property(message, fc.nat(), fc.nat(255), (fields, at, byte) => {
     const damaged = encode(response, fields);
     damaged[at % damaged.length] = byte;
@@ -32,5 +32,5 @@ it('a damaged message is decoded or rejected with a RangeError', () => {
       expect(error).toBeInstanceOf(RangeError);
     }
   });
-  fc.assert(property, SETTINGS);
+  await fc.assert(property, SETTINGS);
 });

@@ -12,12 +12,13 @@ import { openInMemory } from '../subjects.ts';
 
 const RUNS = { seed: 1, numRuns: 50 };
 
-it('any range of a block file has the bytes that were written', () => {
+it('any range of a block file has the bytes that were written', async () => {
   const position = fc
     .tuple(fc.nat(2), fc.integer({ min: -2, max: 2 }))
     .map(([block, by]) => Math.max(0, block * 65_536 + by));
-  fc.assert(
-    fc.property(position, position, position, (...positions) => {
+  await fc.assert(
+    fc.property(position, position, position, (one, two, three) => {
+      const positions: [number, number, number] = [one, two, three];
       const [start, end, size] = positions.sort((a, b) => a - b);
       const file = new MemoryFileSystem().open('file', { mode: 'create' });
       writeBlocks(file, 0, pattern(size), { size });
@@ -31,8 +32,8 @@ it('any range of a block file has the bytes that were written', () => {
   );
 });
 
-it('arbitrary bytes are a corrupt block file', () => {
-  fc.assert(
+it('arbitrary bytes are a corrupt block file', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(30), (tail, kept) => {
       const file = new MemoryFileSystem().open('file', { mode: 'create' });
       writeBlocks(file, 0, pattern(5), { size: 5 });
@@ -44,7 +45,7 @@ it('arbitrary bytes are a corrupt block file', () => {
   );
 });
 
-it('a data node accepts only requests whose names are ids and whose ranges are bounded', () => {
+it('a data node accepts only requests whose names are ids and whose ranges are bounded', async () => {
   const name = `${'a'.repeat(32)}-00000000-0`;
   const piece = { size: 3, offset: 0, data: pattern(3), crc: 0, forward: [] };
   const valid = { type: 'write', store: 's', name, transfer: 'b'.repeat(32), ...piece };
@@ -60,10 +61,10 @@ it('a data node accepts only requests whose names are ids and whose ranges are b
   ];
   for (const change of changes)
     expect(() => decodeRequest({ ...valid, ...change })).toThrow(TypeError);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('type', 'name', 'transfer', 'data'),
-      fc.jsonValue(),
+      fc.jsonValue({ depthSize: 'medium' }),
       (field, value) => {
         expect(() => decodeRequest({ ...valid, [field]: value })).toThrow(/malformed/);
       },
@@ -72,7 +73,7 @@ it('a data node accepts only requests whose names are ids and whose ranges are b
   );
 });
 
-it('any text survives XML as text', () => {
+it('any text survives XML as text', async () => {
   const text = fc.string({
     unit: fc.constantFrom(
       '<',
@@ -90,7 +91,7 @@ it('any text survives XML as text', () => {
       '\ufffd',
     ),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text), (keys) => {
       const root = parseXml(xmlRoot('Delete', { Object: keys.map((Key) => ({ Key })) }));
       expect(childrenOf(root, 'Object').map((item) => textOf(item, 'Key'))).toEqual(keys);
@@ -124,7 +125,7 @@ it('an aws-chunked body decodes however it is split, and never when it is cut sh
   };
   const chunk = fc.string({ unit: fc.constantFrom('0', '\r\n', 'x'), minLength: 1 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(chunk),
       fc.integer({ min: 1, max: 9 }),
       fc.nat(),
@@ -163,7 +164,7 @@ it('a paged listing equals the sorted and rolled-up keys', async () => {
   });
   const compare = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
   await fc.assert(
-    fc.asyncProperty(fc.uniqueArray(text(1, 4), { minLength: 8 }), query, async (keys, options) => {
+    fc.property(fc.uniqueArray(text(1, 4), { minLength: 8 }), query, async (keys, options) => {
       const { prefix, delimiter, after } = options;
       await using store = await openInMemory();
       await Promise.all(keys.map((key) => store.put(key, '')));

@@ -36,7 +36,7 @@ it('the pages of a listing are those of a bucket without uploads', async () => {
     delimiter: fc.constantFrom('', '/', '.', 's', '1', 'part'),
     limit: fc.constantFrom(1, 2, 5, 1000),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(key),
     listing,
     fc.boolean(),
@@ -44,7 +44,7 @@ it('the pages of a listing are those of a bucket without uploads', async () => {
       const expected = await storeOf(keys).list({ ...first, limit: 1000 });
       const store = storeOf([...keys, ...PARTS.slice(0, 40), '.multipart/uploads/id']);
       const found = { objects: [] as unknown[], prefixes: [] as string[], cursor: undefined };
-      for (let next: Listing | undefined = first; next; ) {
+      for (let next: Listing | undefined = first; next;) {
         const page = await visiblePage(store, next);
         found.objects.push(...page.objects);
         found.prefixes.push(...page.prefixes);

@@ -27,9 +27,12 @@ it('a layout that does not fit loses its part checksums first, and then its part
   expect(stored([...Array(10_000).keys()])).toEqual(['s3', 'checksum']);
 });
 
-it('the parts of any annotation cover the object exactly, or are ignored', () => {
+it('the parts of any annotation cover the object exactly, or are ignored', async () => {
   const runs = fc.array(fc.tuple(fc.nat(3), fc.constantFrom(0, 1, 2, 2 ** 40)), { maxLength: 3 });
-  const record = fc.record({ s3: fc.nat(1), parts: fc.oneof(runs, fc.jsonValue()) });
+  const record = fc.record({
+    s3: fc.nat(1),
+    parts: fc.oneof(runs, fc.jsonValue({ depthSize: 'medium' })),
+  });
   const annotation = fc.oneof(
     fc.string(),
     record.map((each) => JSON.stringify(each)),
@@ -38,7 +41,7 @@ it('the parts of any annotation cover the object exactly, or are ignored', () =>
     const ranges = partRanges(layoutOf({ annotation: text, size })) ?? [{ start: 0, end: size }];
     expect(ranges.at(-1)?.end ?? 0).toBe(size);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it('an annotation is taken after the body, belongs to one version, and is copied', async () => {

@@ -47,8 +47,8 @@ const commit: fc.Arbitrary<Commit> = fc.record({
   ),
 });
 
-it('a commit decodes to itself, within its estimated size', () => {
-  fc.assert(
+it('a commit decodes to itself, within its estimated size', async () => {
+  await fc.assert(
     fc.property(commit, (given) => {
       const bytes = encode(writeOperation, given);
       expect(decode((input) => readOperation(input, false), bytes)).toEqual(given);
@@ -58,7 +58,7 @@ it('a commit decodes to itself, within its estimated size', () => {
   );
 });
 
-it('every decoder reads damaged input or rejects it as malformed', () => {
+it('every decoder reads damaged input or rejects it as malformed', async () => {
   const readers = [
     readCommand,
     (input: Decoder) => readOutcome(input, 'commit'),
@@ -71,7 +71,7 @@ it('every decoder reads damaged input or rejects it as malformed', () => {
     bytes[at % bytes.length] = byte;
     return bytes;
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, fc.uint8Array()), fc.constantFrom(...readers), (bytes, read) => {
       try {
         decode<unknown>(read, bytes);
@@ -83,12 +83,13 @@ it('every decoder reads damaged input or rejects it as malformed', () => {
   );
 });
 
-it('a client can neither reconfigure a shard nor write its own records', () => {
+it('a client can neither reconfigure a shard nor write its own records', async () => {
   const read = (operation: object) =>
     decode((input) => readOperation(input, false), encode(writeOperation, operation as Commit));
   expect(() => read({ type: 'import', epoch: 1, items: [] })).toThrow('only a member');
   const writes = [{ type: 'put', key: 'f', value: utf8('{}'), ttlMs: 0, expiresAtMs: 0 }];
-  expect(() => read({ ...fc.sample(commit, { seed: 1 })[0], writes })).toThrow('malformed key');
+  const [sampled] = await fc.sample(commit, { seed: 1, numRuns: 1 });
+  expect(() => read({ ...sampled, writes })).toThrow('malformed key');
 });
 
 it('the stored form of an item and the placement of keys never change', () => {
@@ -113,7 +114,7 @@ it('hashing spreads keys evenly, and a further shard takes keys only for itself'
   expect(Math.max(...counts) / Math.min(...counts)).toBeLessThan(1.15);
 });
 
-it('granted claims never conflict, and every claim is granted once the earlier ones are released', () => {
+it('granted claims never conflict, and every claim is granted once the earlier ones are released', async () => {
   const few = fc.uniqueArray(fc.constantFrom('da', 'db', 'dc'), { maxLength: 2 });
   const spans = fc.array(fc.constant({ lower: 'da', upper: 'dc' }), { maxLength: 1 });
   const footprint = fc.record({ reads: few, writes: few, spans });
@@ -124,7 +125,7 @@ it('granted claims never conflict, and every claim is granted once the earlier o
   ];
   const disturbs = (writer: Footprint, reader: Footprint) =>
     writer.writes.some((each) => readsOf(reader).includes(each));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(footprint, fc.nat()), { maxLength: 30 }), (steps) => {
       const claims = new Claims();
       let live: ReturnType<Claims['add']>[] = [];

@@ -71,13 +71,14 @@ it('fields below one array come from one element, and those of different arrays 
   expect(keysOf({ a: [1, 2, 3, 4], b: [1, 2, 3] }, ['a', 'b'])).toBeUndefined();
 });
 
-it('an index without pairing has an entry for every combination of its fields, as in 0.5.0', () => {
+it('an index without pairing has an entry for every combination of its fields, as in 0.5.0', async () => {
   const { document } = fc.letrec((tie) => ({
     document: fc.oneof(
       { maxDepth: 3 },
       fc.constantFrom(1, '1', 'x', true, null),
-      fc.array(tie('document'), { maxLength: 3 }),
-      fc.dictionary(fc.constantFrom('a', 'b', '0'), tie('document')),
+      // Without `size: 'max'`, fast-check leaves most nested collections empty.
+      fc.array(tie('document'), { maxLength: 3, size: 'max' }),
+      fc.dictionary(fc.constantFrom('a', 'b', '0'), tie('document'), { maxKeys: 10, size: 'max' }),
     ),
   }));
   const fields = fc.array(fc.constantFrom('a', 'b', 'a.a', 'a.b', 'a.0', '0.a'), {
@@ -103,7 +104,7 @@ it('an index without pairing has an entry for every combination of its fields, a
       expected.length > 6 ? undefined : expected,
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 1_500 });
+  await fc.assert(property, { seed: 1, numRuns: 1_500 });
 });
 
 const SHIPPED = ['customer', 'items.on'];
@@ -190,7 +191,7 @@ it.each([
   ]);
 });
 
-it('a set of spans has exactly the keys of its spans', () => {
+it('a set of spans has exactly the keys of its spans', async () => {
   const letter = fc.constantFrom(...'abcdefg');
   const span = fc
     .tuple(letter, letter)
@@ -201,5 +202,5 @@ it('a set of spans has exactly the keys of its spans', () => {
     expect(SpanSet.of(spans).has(key)).toBe(isInside);
     expect(SpanSet.of(spans).covers({ lower: key, upper: `${key}\0` })).toBe(isInside);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -36,10 +36,10 @@ it('reads the outbox and the receipt of format 1', () => {
   ]);
 });
 
-it('a trim keeps every entry from its offset on, however the entries fall into blocks', () => {
+it('a trim keeps every entry from its offset on, however the entries fall into blocks', async () => {
   const entry = fc.record({ timeMs: fc.nat(1), bytes: fc.constantFrom(1, 40_000) });
   const commands = fc.array(fc.array(entry, { maxLength: 5 }), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, fc.nat(25), (given, wanted) => {
       const engine = new WriteSet(new MemoryStore());
       const outbox = new Outbox();
@@ -76,10 +76,10 @@ it('leaves room in an append for the byte that the journal adds to each binary r
     expect(length + counts[i]!).toBeLessThan(990_000);
 });
 
-it('a damaged block or payload decodes, or is rejected as malformed', () => {
+it('a damaged block or payload decodes, or is rejected as malformed', async () => {
   const write = { stream: 's', records: [{ type: 't', id: 'i', data: [1] }] };
   const [payload] = encodePayloads(write, 1_000);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(payload!.length - 1), fc.nat(255), (at, byte) => {
       const damaged = payload!.with(at, byte);
       for (const read of [() => decodePayload(damaged), () => decode(readBlock, damaged)]) {

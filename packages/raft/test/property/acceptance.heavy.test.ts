@@ -43,9 +43,9 @@ function admitted(given: unknown, options: unknown): LogEntry | undefined {
   }
 }
 
-it('an accepted proposal round-trips through the wire and disk formats', () => {
+it('an accepted proposal round-trips through the wire and disk formats', async () => {
   let taken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(command, fc.oneof(fc.record({ tag }), odd), (given, options) => {
       const entry = admitted(given, options);
       if (entry === undefined) return;
@@ -72,10 +72,10 @@ it('mutating arguments after propose does not change the log', () => {
   expect([entry.command[0], entry.tag?.sequence]).toEqual([1, 1]);
 });
 
-it('no membership change stops a leader or produces an entry that a follower rejects', () => {
+it('no membership change stops a leader or produces an entry that a follower rejects', async () => {
   const id = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd', '', '\ud800', 'é'.repeat(65)), odd);
   const type = fc.oneof(fc.constantFrom('voter', 'learner', 'remove', 'promote'), odd);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.record({ type, id }), { maxLength: 4 }), (changes) => {
       const group = new Group({ a: {}, b: {}, c: {} });
       group.elect('a');

@@ -26,7 +26,7 @@ const response: fc.Arbitrary<ClientResponse> = fc.oneof(
   fc.constantFrom<ClientResponse>({ kind: 'not-leader', leader: 'b' }, { kind: 'expired' }),
 );
 
-it('a batch decodes to its proposals, and is no larger than the batcher assumes', () => {
+it('a batch decodes to its proposals, and is no larger than the batcher assumes', async () => {
   const property = fc.property(count, fc.array(proposal), (group, proposals) => {
     const body = { kind: 'batch', maxMessageBytes: 4096, proposals } as const;
     const plain = encodeRequest(group, body);
@@ -36,10 +36,10 @@ it('a batch decodes to its proposals, and is no larger than the batcher assumes'
       sizes.reduce((a, b) => a + b, MESSAGE_OVERHEAD_BYTES / 2),
     );
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it('the response to a batch fits its limit, and omits only whole outcomes', () => {
+it('the response to a batch fits its limit, and omits only whole outcomes', async () => {
   const property = fc.property(
     fc.array(response),
     fc.integer({ min: 200, max: 2000 }),
@@ -57,10 +57,10 @@ it('the response to a batch fits its limit, and omits only whole outcomes', () =
       );
     },
   );
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it('a batch with a missing or invalid field is rejected whole', () => {
+it('a batch with a missing or invalid field is rejected whole', async () => {
   const property = fc.property(
     fc.array(proposal, { minLength: 1 }),
     fc.nat(),
@@ -72,5 +72,5 @@ it('a batch with a missing or invalid field is rejected whole', () => {
       expect(() => decodeResponse([1, 'batch', 4096, wrong])).toThrow(TypeError);
     },
   );
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -64,26 +64,26 @@ const answer: fc.Arbitrary<CoordinationResult> = fc.oneof(
 );
 
 describe('encoded commands and results', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(command, (it) => {
         expect(decodeCommand(encodeCommand(it))).toEqual(it);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(answer, (it) => {
         expect(decodeResult(encodeResult(it))).toEqual(it);
       }),
     );
   });
 
-  it('have a canonical encoding, and no other bytes decode', () => {
+  it('have a canonical encoding, and no other bytes decode', async () => {
     const mutated = fc.tuple(command, fc.nat(), fc.nat(255)).map(([it, at, byte]) => {
       const bytes = encodeCommand(it);
       bytes[at % bytes.length] = byte;
       return bytes;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 60 })), (bytes) => {
         const it = decodeCommand(bytes);
         if (it !== undefined) expect(encodeCommand(it)).toEqual(bytes);
@@ -92,10 +92,10 @@ describe('encoded commands and results', () => {
     );
   });
 
-  it('are rejected when truncated at any offset or extended', () => {
+  it('are rejected when truncated at any offset or extended', async () => {
     // An `apply` command's payload has no length prefix.
     const ended = command.filter(({ kind }) => kind !== 'apply');
-    fc.assert(
+    await fc.assert(
       fc.property(ended, fc.nat(), (it, at) => {
         const bytes = encodeCommand(it);
         expect(decodeCommand(bytes.subarray(0, at % bytes.length))).toBeUndefined();

@@ -12,8 +12,8 @@ const field = fc.oneof(
   fc.constantFrom<unknown>(null, -1, 0.5, Number.NaN, 2 ** 53, 'x', undefined, [], {}),
 );
 
-it('a decoded message round-trips, and other input throws a TypeError', () => {
-  fc.assert(
+it('a decoded message round-trips, and other input throws a TypeError', async () => {
+  await fc.assert(
     fc.property(fc.tuple(kind, fc.array(field, { maxLength: 10 })), ([code, fields]) => {
       let message: RaftMessage;
       try {
@@ -39,8 +39,8 @@ const message: fc.Arbitrary<RaftMessage> = fc
     }
   });
 
-it('no message throws, loses committed entries, or blocks the other members', () => {
-  fc.assert(
+it('no message throws, loses committed entries, or blocks the other members', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('c', 'non-member'), message), {
         maxLength: 30,

@@ -12,7 +12,7 @@ it('a list of claims decodes field by field', () => {
   expect(() => decodeNodeMessage([2, 7, 'x', 5, 1])).toThrow(TypeError);
 });
 
-it('any input decodes to valid numbers, or throws a TypeError', () => {
+it('any input decodes to valid numbers, or throws a TypeError', async () => {
   const field = fc.oneof(fc.integer({ min: -1, max: 4 }), fc.constantFrom('x', 0.5, null, 2 ** 60));
   const property = fc.property(fc.array(field, { maxLength: 7 }), (plain) => {
     let message: ReturnType<typeof decodeNodeMessage>;
@@ -26,5 +26,5 @@ it('any input decodes to valid numbers, or throws a TypeError', () => {
     const rejected = message.kind === 'response' ? message.rejected : [];
     return [message.version, ...numbers, ...rejected].every(isCount);
   });
-  fc.assert(property, { seed: 1, numRuns: 1_000 });
+  await fc.assert(property, { seed: 1, numRuns: 1_000 });
 });

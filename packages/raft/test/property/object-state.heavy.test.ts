@@ -105,7 +105,7 @@ function attempt<Value>(call: () => Value): Value | undefined {
   }
 }
 
-it('a draft behaves like plain objects, in key order, after a throw, and with any name', () => {
+it('a draft behaves like plain objects, in key order, after a throw, and with any name', async () => {
   const number = fc.noBias(fc.nat(9_999));
   const steps = fc.array(fc.array(number, { minLength: 4, maxLength: 4 }), { maxLength: 10 });
   const commands = fc.array(fc.tuple(steps, fc.nat(5)), { minLength: 10, maxLength: 20 });
@@ -141,12 +141,12 @@ it('a draft behaves like plain objects, in key order, after a throw, and with an
       counts.applied += 1;
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
   expect(Math.min(...Object.values(counts))).toBeGreaterThan(100);
   expect(Object.keys(Object.prototype)).toEqual([]);
 });
 
-it('a long queue behaves like an array while it grows and drains', () => {
+it('a long queue behaves like an array while it grows and drains', async () => {
   const model = Array.from({ length: 1_500 }, (_, id) => [id]);
   const state = { jobs: structuredClone(model) };
   const edits: ((jobs: number[][], n: number) => unknown)[] = [
@@ -157,7 +157,10 @@ it('a long queue behaves like an array while it grows and drains', () => {
     (jobs, n) => jobs.splice(n, 1),
     (jobs, n) => jobs[n]?.push(n),
   ];
-  for (const [edit, n] of fc.sample(fc.tuple(fc.nat(5), fc.nat(30)), { seed: 1, numRuns: 600 })) {
+  for (const [edit, n] of await fc.sample(fc.tuple(fc.nat(5), fc.nat(30)), {
+    seed: 1,
+    numRuns: 600,
+  })) {
     const result = updateState(state, ({ jobs }) => plainCopy(edits[edit]!(jobs, n)));
     expect(result).toEqual(edits[edit]!(model, n));
     expect(JSON.stringify(state.jobs)).toBe(JSON.stringify(model));
@@ -338,13 +341,13 @@ it('a state of any depth is encoded, decoded and copied', () => {
   expect(new TextDecoder().decode(encodeState(copy))).toBe(text);
 });
 
-it('the decoder for the largest states agrees with JSON.parse', () => {
-  const property = fc.property(fc.json(), (json) => {
+it('the decoder for the largest states agrees with JSON.parse', async () => {
+  const property = fc.property(fc.json({ depthSize: 'medium' }), (json) => {
     const text = `{"__proto__":${json},"\\\\":["\\""]}`;
     const decoded = decodeByToken(new TextEncoder().encode(text));
     expect(JSON.stringify(decoded)).toBe(JSON.stringify(JSON.parse(text)));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it.each<[string, (state: { list: unknown[]; field?: unknown }) => unknown]>([

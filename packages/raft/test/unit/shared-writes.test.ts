@@ -29,7 +29,7 @@ it('an entry of another version, or for a file that is no segment, is rejected',
   }
 });
 
-it('a changed entry is decoded within its bounds, or reported as corrupt', () => {
+it('a changed entry is decoded within its bounds, or reported as corrupt', async () => {
   const property = fc.property(
     fc.integer({ min: 1, max: golden.length - 1 }),
     fc.nat(255),
@@ -47,5 +47,5 @@ it('a changed entry is decoded within its bounds, or reported as corrupt', () =>
       }
     },
   );
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -48,7 +48,7 @@ it('reads as without a cache, and the store always holds the state after some ba
   const large = fc.constant(Array.from({ length: 50 }, (_, key) => [key, 3]));
   const other = fc.constantFrom('pass', 'sync', 'snapshot', 'restore');
   const steps = fc.array(fc.oneof(batch, batch, batch, large, other), { minLength: 15 });
-  const property = fc.asyncProperty(steps, async (all) => {
+  const property = fc.property(steps, async (all) => {
     const [cached, plain] = [await open(), await open(0)];
     const states = [''];
     const snapshots = [];

@@ -25,8 +25,8 @@ function after(algorithm: AlgorithmName, most: number, steps: readonly [number, 
 }
 
 describe.each(algorithms)('%s', (algorithm) => {
-  it('allows a denied request after retryAfterMs, and no sooner', () => {
-    fc.assert(
+  it('allows a denied request after retryAfterMs, and no sooner', async () => {
+    await fc.assert(
       fc.property(limit, history, fc.integer({ min: 1, max: 12 }), (most, steps, cost) => {
         const { clock, limiter } = after(algorithm, most, steps);
         const { allowed, retryAfterMs } = limiter.peek('key', cost);
@@ -41,8 +41,8 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('is fully available after resetAfterMs', () => {
-    fc.assert(
+  it('is fully available after resetAfterMs', async () => {
+    await fc.assert(
       fc.property(limit, history, (most, steps) => {
         const { clock, limiter } = after(algorithm, most, steps);
         clock.advance(limiter.peek('key').resetAfterMs);
@@ -56,8 +56,8 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('allows exactly `remaining` more', () => {
-    fc.assert(
+  it('allows exactly `remaining` more', async () => {
+    await fc.assert(
       fc.property(limit, history, (most, steps) => {
         const { limiter } = after(algorithm, most, steps);
         const { remaining } = limiter.peek('key');
@@ -67,8 +67,8 @@ describe.each(algorithms)('%s', (algorithm) => {
     );
   });
 
-  it('a peek changes nothing, and an immediate refund undoes a request', () => {
-    fc.assert(
+  it('a peek changes nothing, and an immediate refund undoes a request', async () => {
+    await fc.assert(
       fc.property(limit, history, fc.integer({ min: 1, max: 4 }), (most, steps, cost) => {
         const { limiter } = after(algorithm, most, steps);
         const before = limiter.peek('key', cost);

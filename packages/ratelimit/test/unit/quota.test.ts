@@ -63,7 +63,7 @@ describe('a quota', () => {
       next: fc.constantFrom('go on', 'go on', 'save', 'crash', 'refund'),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         const store = new MemoryStore();
         let { quota } = life(store, 0);
         const taken: Record<string, number> = { a: 0, b: 0 };

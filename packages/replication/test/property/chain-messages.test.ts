@@ -27,12 +27,16 @@ const REPORT = {
 it.each([
   ['heartbeat', decodeHeartbeat, HEARTBEAT],
   ['node report', decodeNodeReport, REPORT],
-] as const)('the %s decoder rejects a field of another type', (_, decode, valid) => {
+] as const)('the %s decoder rejects a field of another type', async (_, decode, valid) => {
   expect(decode(valid)).toEqual(valid);
   const fields = fc.constantFrom(...Object.entries(valid));
-  const property = fc.property(fields, fc.jsonValue(), ([name, original], value) => {
-    fc.pre(typeof value !== typeof original || value === null);
-    expect(() => decode({ ...valid, [name]: value })).toThrow();
-  });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  const property = fc.property(
+    fields,
+    fc.jsonValue({ depthSize: 'medium' }),
+    ([name, original], value) => {
+      fc.pre(typeof value !== typeof original || value === null);
+      expect(() => decode({ ...valid, [name]: value })).toThrow();
+    },
+  );
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });

@@ -41,8 +41,8 @@ describe.each(['siblings', 'last-wins'] as const)('key states under %s', (confli
   const resolution = new Resolution(conflicts);
   const join = (a: KeyState, b: KeyState): KeyState => resolution.join(a, b);
 
-  it('form a semilattice', () => {
-    fc.assert(
+  it('form a semilattice', async () => {
+    await fc.assert(
       fc.property(histories(resolution), (states) => {
         const [a, b, c] = states as [KeyState, KeyState, KeyState];
         expect(join(a, a)).toEqual(a);
@@ -52,8 +52,8 @@ describe.each(['siblings', 'last-wins'] as const)('key states under %s', (confli
     );
   });
 
-  it('have the same summary as their encoding', () => {
-    fc.assert(
+  it('have the same summary as their encoding', async () => {
+    await fc.assert(
       fc.property(histories(resolution), ([state, other]) => {
         const superseded = resolution.join(state!, contextOf(other!, other!.siblings.at(-1)));
         for (const each of [state!, superseded]) {
@@ -64,8 +64,8 @@ describe.each(['siblings', 'last-wins'] as const)('key states under %s', (confli
     );
   });
 
-  it('survive encoding, as bytes and as a version of one key', () => {
-    fc.assert(
+  it('survive encoding, as bytes and as a version of one key', async () => {
+    await fc.assert(
       fc.property(histories(resolution), ([state]) => {
         expect(decodeState(encodeState(state!))).toEqual(state);
         const version = formatVersion(KEY, contextOf(state!));
@@ -77,9 +77,9 @@ describe.each(['siblings', 'last-wins'] as const)('key states under %s', (confli
 });
 
 describe('decoders', () => {
-  it('accept only canonical states', () => {
+  it('accept only canonical states', async () => {
     const damaged = fc.tuple(histories(new Resolution('siblings')), fc.nat(), fc.nat(255));
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, ([[state], at, byte]) => {
         const bytes = encodeState(state!);
         bytes[at % bytes.length] = byte;
@@ -95,9 +95,9 @@ describe('decoders', () => {
     );
   });
 
-  it('reject arbitrary versions and messages', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.jsonValue(), (text, plain) => {
+  it('reject arbitrary versions and messages', async () => {
+    await fc.assert(
+      fc.property(fc.string(), fc.jsonValue({ depthSize: 'medium' }), (text, plain) => {
         expect(() => parseVersion(KEY, text)).toThrow(RangeError);
         expect(() => decodeRequest(plain)).toThrow(TypeError);
         expect(() => decodeResponse(plain)).toThrow(TypeError);
@@ -119,8 +119,8 @@ describe('decoders', () => {
   });
 });
 
-it('a replay window admits each request once, in any order', () => {
-  fc.assert(
+it('a replay window admits each request once, in any order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 12 })), fc.nat(4), (sequences, sealed) => {
       const window = new ReplayWindow();
       window.seal(sealed);

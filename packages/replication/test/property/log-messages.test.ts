@@ -87,17 +87,17 @@ describe.each([
     for (const message of samples) expect(decode(message)).toEqual(message);
   });
 
-  it('rejects a message with any one invalid field', () => {
+  it('rejects a message with any one invalid field', async () => {
     const junk = fc.oneof(fc.integer({ max: -1 }), fc.constantFrom(Number.NaN, -0.5, 1n, {}));
     const property = fc.property(junk, (field) => {
       for (const message of samples.flatMap((sample) => damaged(sample, field))) {
         expect(() => decode(message)).toThrow(/^malformed/);
       }
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 
-  it('accepts arbitrary fields or throws its own error', () => {
+  it('accepts arbitrary fields or throws its own error', async () => {
     const tag = fc.constantFrom('constructor', ...samples.map((sample) => sample[0]));
     const fields = fc.array(fc.anything({ maxDepth: 2, withTypedArray: true }), { maxLength: 6 });
     const property = fc.property(tag, fields, (first, rest) => {
@@ -108,7 +108,7 @@ describe.each([
       }
       return first !== 'constructor';
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 
@@ -136,7 +136,7 @@ it.each([
   expect(() => decodeShipping(['open', 1, 1, 1, extent])).toThrow(TypeError);
 });
 
-it('round-trips a batch of entries, and detects any flipped bit', () => {
+it('round-trips a batch of entries, and detects any flipped bit', async () => {
   const value = fc.option(fc.uint8Array(), { nil: undefined });
   const changes = fc.array(fc.record({ key: fc.uint8Array({ minLength: 1 }), value }));
   const entry = fc.record({ epoch: fc.nat(), position: fc.maxSafeNat(), changes, meta: value });
@@ -146,5 +146,5 @@ it('round-trips a batch of entries, and detects any flipped bit', () => {
     bytes[(bit >> 3) % bytes.length]! ^= 1 << (bit & 7);
     expect(() => decodeEntries(bytes)).toThrow(/corrupt/);
   });
-  fc.assert(property, { numRuns: 50 });
+  await fc.assert(property, { numRuns: 50 });
 });

@@ -35,8 +35,8 @@ function encode(changes: readonly Change[]): Uint8Array {
   return block.take();
 }
 
-it('a block decodes to its changes, and any flipped bit is detected', () => {
-  fc.assert(
+it('a block decodes to its changes, and any flipped bit is detected', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 4 }), fc.nat(), (changes, bit) => {
       const block = encode(changes);
       expect(decodeBlock(block)).toEqual(changes);
@@ -46,8 +46,8 @@ it('a block decodes to its changes, and any flipped bit is detected', () => {
   );
 });
 
-it('a block with a valid checksum is canonical or reported as corrupt', () => {
-  fc.assert(
+it('a block with a valid checksum is canonical or reported as corrupt', async () => {
+  await fc.assert(
     fc.property(change, fc.nat(), fc.nat(255), (each, at, byte) => {
       const block = encode([each]);
       const size = block.length - 4;
@@ -65,7 +65,7 @@ it('a block with a valid checksum is canonical or reported as corrupt', () => {
   );
 });
 
-it('a message with a field of the wrong type is rejected', () => {
+it('a message with a field of the wrong type is rejected', async () => {
   const origin = { writer: 1, replica: 2, sequence: 3, stamp: 4 };
   const header = [1, 2, [origin], true, ['KV_REJECTED', 'why', null], 5, 'shop'];
   const write = [1, 2, Uint8Array.of(1), null, [{ writer: 1, stamp: 2 }], []];
@@ -90,7 +90,7 @@ it('a message with a field of the wrong type is rejected', () => {
     copy[key] = replace(copy[key], path, by);
     return copy;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...cases),
       fc.array(fc.nat(), { maxLength: 5 }),
@@ -104,12 +104,12 @@ it('a message with a field of the wrong type is rejected', () => {
   );
 });
 
-it('joining a snapshot gives the same values as applying the log', () => {
+it('joining a snapshot gives the same values as applying the log', async () => {
   const step = fc.record({
     at: fc.nat(2),
     action: fc.constantFrom('put', 'replace', 'delete', 0, 1, 2),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
       const logs: Change[][] = [[], [], []];
       const values = (log: Change[]): Value[] => log.reduce<Value[]>(applyChange, []);

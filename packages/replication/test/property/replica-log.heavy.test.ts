@@ -213,5 +213,5 @@ it('decoders report malformed input as corruption, even with a valid checksum', 
       expect(error instanceof KvError && error.code).toBe('KV_CORRUPT');
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { Backoff, type BackoffOptions } from '../../src/index.ts';
 
 const draw = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
@@ -18,7 +19,9 @@ const policy = fc
   }));
 
 /** Holds when every delay lies in [0, maxMs], however many failures there are. */
-function staysWithinBounds(create: (options: BackoffOptions) => { nextMs(): number }): boolean {
+async function staysWithinBounds(
+  create: (options: BackoffOptions) => { nextMs(): number },
+): Promise<boolean> {
   const property = fc.property(
     policy,
     fc.array(draw, { minLength: 1, maxLength: 80 }),
@@ -32,7 +35,7 @@ function staysWithinBounds(create: (options: BackoffOptions) => { nextMs(): numb
       return true;
     },
   );
-  return !fc.check(property, { numRuns: 200 }).failed;
+  return !(await checkProperty(property, { numRuns: 200 })).failed;
 }
 
 /** Mutant that ignores the cap. */
@@ -49,7 +52,7 @@ class UnforgivingBackoff extends Backoff {
   override reset(): void {}
 }
 
-function startsOver(create: (options: BackoffOptions) => Backoff): boolean {
+async function startsOver(create: (options: BackoffOptions) => Backoff): Promise<boolean> {
   const property = fc.property(policy, draw, fc.integer({ min: 1, max: 30 }), (p, d, failures) => {
     const subject = create({ ...p, random: () => d });
     const first = subject.nextMs();
@@ -57,22 +60,22 @@ function startsOver(create: (options: BackoffOptions) => Backoff): boolean {
     subject.reset();
     return subject.attempt === 0 && subject.nextMs() === first;
   });
-  return !fc.check(property, { numRuns: 200 }).failed;
+  return !(await checkProperty(property, { numRuns: 200 })).failed;
 }
 
 describe('a backoff', () => {
-  it('keeps every delay between 0 and maxMs', () => {
-    expect(staysWithinBounds((options) => new Backoff(options))).toBe(true);
-    expect(staysWithinBounds((options) => new UncappedBackoff(options))).toBe(false);
+  it('keeps every delay between 0 and maxMs', async () => {
+    expect(await staysWithinBounds((options) => new Backoff(options))).toBe(true);
+    expect(await staysWithinBounds((options) => new UncappedBackoff(options))).toBe(false);
   });
 
-  it('starts over after a success', () => {
-    expect(startsOver((options) => new Backoff(options))).toBe(true);
-    expect(startsOver((options) => new UnforgivingBackoff(options))).toBe(false);
+  it('starts over after a success', async () => {
+    expect(await startsOver((options) => new Backoff(options))).toBe(true);
+    expect(await startsOver((options) => new UnforgivingBackoff(options))).toBe(false);
   });
 
-  it('with full jitter spreads delays over everything below an exponential bound', () => {
-    fc.assert(
+  it('with full jitter spreads delays over everything below an exponential bound', async () => {
+    await fc.assert(
       fc.property(policy, draw, (p, d) => {
         const full = new Backoff({ ...p, jitter: 'full', random: () => d });
         const bound = new Backoff({ ...p, jitter: 'none' });
@@ -85,8 +88,8 @@ describe('a backoff', () => {
     );
   });
 
-  it('with decorrelated jitter stays between initialMs and factor times the last delay', () => {
-    fc.assert(
+  it('with decorrelated jitter stays between initialMs and factor times the last delay', async () => {
+    await fc.assert(
       fc.property(policy, fc.array(draw, { minLength: 30, maxLength: 30 }), (p, draws) => {
         let i = 0;
         const random = (): number => draws[i++]!;

@@ -38,7 +38,7 @@ function outcomeOf(action: Action, core: RunCore, random: () => number): SagaEve
   }
 }
 
-it('for any step outcomes, a saga terminates, keeps its order and matches its replay', () => {
+it('for any step outcomes, a saga terminates, keeps its order and matches its replay', async () => {
   const property = fc.property(fc.integer({ min: 0 }), (seed) => {
     const random = seededRandom(seed);
     const plan = drawPlan(random);
@@ -83,5 +83,5 @@ it('for any step outcomes, a saga terminates, keeps its order and matches its re
     expect(replayed.results).toEqual(core.results);
     expect([...replayed.steps]).toEqual([...core.steps]);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

@@ -36,8 +36,8 @@ const golden: Golden = JSON.parse(
 );
 
 describe('stored formats', () => {
-  it('an envelope decodes to its fields, also as the value of another', () => {
-    fc.assert(
+  it('an envelope decodes to its fields, also as the value of another', async () => {
+    await fc.assert(
       fc.property(envelope, (fields) => {
         const value = encodeEnvelope(fields);
         expect(decodeEnvelope(value)).toEqual(fields);
@@ -46,8 +46,8 @@ describe('stored formats', () => {
     );
   });
 
-  it('a truncated envelope or a changed header is reported as corruption', () => {
-    fc.assert(
+  it('a truncated envelope or a changed header is reported as corruption', async () => {
+    await fc.assert(
       fc.property(envelope, fc.nat(), fc.integer({ min: 1, max: 255 }), (fields, at, flip) => {
         const stored = encodeEnvelope(fields);
         const cut = stored.slice(0, 8 + (at % (stored.length - 8)));
@@ -69,9 +69,9 @@ describe('stored formats', () => {
       (each: Uint8Array) => encodeOwnership(decodeOwnership(each)),
     ],
   ] as const) {
-    it(`the golden ${name} keeps its bytes, and any damage is reported as corruption`, () => {
+    it(`the golden ${name} keeps its bytes, and any damage is reported as corruption`, async () => {
       expect(recode(value)).toEqual(value);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(value.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
           for (const damaged of [value.slice(0, at), value.with(at, value[at]! ^ flip)]) {
             expect(() => recode(damaged)).toThrow(/corrupt/);
@@ -100,9 +100,9 @@ describe('stored formats', () => {
 });
 
 describe('the layout', () => {
-  it('by range keeps the order of keys, above the system keys', () => {
+  it('by range keeps the order of keys, above the system keys', async () => {
     const layout = new Layout({ by: 'range', slots: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(key, key, (x, y) => {
         expect(Math.sign(compare(layout.place(x), layout.place(y)))).toBe(Math.sign(compare(x, y)));
         expect(compare(layout.place(x), DATA_START)).toBeGreaterThan(0);
@@ -111,8 +111,8 @@ describe('the layout', () => {
     );
   });
 
-  it('has no boundary within a partition', () => {
-    fc.assert(
+  it('has no boundary within a partition', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom('range', 'hash'), key, key, key, (by, x, y, at) => {
         const layout = new Layout({ by, slots: 2, partitionKey: (each) => each.subarray(0, 1) });
         const isBelow = (each: Uint8Array) =>
@@ -142,7 +142,7 @@ describe('the layout', () => {
     ] as const;
     const keys = fc.array(key, { maxLength: 60, size: 'max' });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...layouts),
         keys,
         fc.array(bounds, { minLength: 4, maxLength: 4 }),

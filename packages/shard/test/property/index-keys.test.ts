@@ -51,25 +51,25 @@ function compareKeys(a: readonly IndexPart[], b: readonly IndexPart[]): number {
   return Math.sign(a.length - b.length);
 }
 
-it('positions sort by index key, then by the bytes that follow it', () => {
+it('positions sort by index key, then by the bytes that follow it', async () => {
   const property = fc.property(pair, bytes, bytes, ([a, b], x, y) => {
     const order = Buffer.concat([encodeIndexKey(a), x]).compare(
       Buffer.concat([encodeIndexKey(b), y]),
     );
     expect(order).toBe(compareKeys(a, b) || Buffer.compare(x, y));
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-it('decoding returns the parts and the bytes that follow', () => {
+it('decoding returns the parts and the bytes that follow', async () => {
   const property = fc.property(fc.array(part, { maxLength: 4 }), bytes, (key, rest) => {
     const parts = key.map((each) => (each === 0 ? 0 : each));
     expect(decodeIndexKey(Uint8Array.of(...encodeIndexKey(key), ...rest))).toEqual({ parts, rest });
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-it('a planned interval holds exactly the keys that satisfy the bound', () => {
+it('a planned interval holds exactly the keys that satisfy the bound', async () => {
   const property = fc.property(pair, bytes, ([key, bound], rest) => {
     const position = Buffer.concat([encodeIndexKey(key), rest]);
     const order = compareKeys(key.slice(0, bound.length), bound);
@@ -86,10 +86,10 @@ it('a planned interval holds exactly the keys that satisfy the bound', () => {
       expect(position.compare(gte) >= 0 && position.compare(lt) < 0, field).toBe(matches);
     }
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-it('a bare prefix matches the values that begin with it', () => {
+it('a bare prefix matches the values that begin with it', async () => {
   const property = fc.property(bytes, bytes, (value, prefix) => {
     const position = Buffer.from(encodeIndexKey([value, 1]));
     const { gte, lt } = planQuery('i', { prefix });
@@ -97,7 +97,7 @@ it('a bare prefix matches the values that begin with it', () => {
       prefix.every((byte, i) => value[i] === byte),
     );
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 it('rejects parts that have no place in the order', () => {

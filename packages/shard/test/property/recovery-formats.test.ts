@@ -29,10 +29,10 @@ it.each([
   ['forward', (stored: Uint8Array) => encodeForward(decodeForward(stored))],
 ] as const)(
   'the golden %s keeps its bytes, and damage is reported as corruption',
-  (kind, recode) => {
+  async (kind, recode) => {
     const stored = toBytes(kind, golden[kind]);
     expect(recode(stored)).toEqual(stored);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(stored.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         expect(() => recode(stored.with(at, stored[at]! ^ flip))).toThrow(/corrupt/);
       }),
@@ -63,8 +63,8 @@ it('the copy of a loss keeps its format, and damage is reported as corruption', 
   await expect(readLossCopies(kv)).rejects.toMatchObject({ code: 'KV_CORRUPT' });
 });
 
-it('subtracting spans leaves exactly the keys that none of them has', () => {
-  fc.assert(
+it('subtracting spans leaves exactly the keys that none of them has', async () => {
+  await fc.assert(
     fc.property(span, fc.array(span, { maxLength: 30 }), (whole, others) => {
       const parts = subtract(whole, others);
       const isLeft = (key: Uint8Array) =>
@@ -75,8 +75,8 @@ it('subtracting spans leaves exactly the keys that none of them has', () => {
   );
 });
 
-it('the list of losses is bounded, and never drops a key', () => {
-  fc.assert(
+it('the list of losses is bounded, and never drops a key', async () => {
+  await fc.assert(
     fc.property(fc.array(span, { minLength: 100, maxLength: 200 }), (spans) => {
       const added = spans.map((each, i) => ({ ...each, shard: `s${i}`, extent: 'all' as const }));
       const losses = withLosses([], added);

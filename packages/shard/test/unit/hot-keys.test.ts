@@ -54,7 +54,7 @@ describe('a scan by hash', () => {
       fc.integer({ min: 1, max: 90 }),
       fc.boolean(),
     ] as const;
-    const isExact = fc.asyncProperty(keys, ...settings, async (all, slots, limit, reverse) => {
+    const isExact = fc.property(keys, ...settings, async (all, slots, limit, reverse) => {
       const { kv } = await setUp({ slots, partitionKey: (key) => key.subarray(0, 1) });
       await Promise.all(all.map((key) => kv.put(key, '')));
       const sorted = reverse ? all.toSorted().reverse() : all.toSorted();

@@ -10,20 +10,21 @@ import {
 } from '@ds/sim';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { brokenGuarantees, isSequential } from './definitions.ts';
 
 const RUNS = 8_000;
 
 /** The first history on which `judge` contradicts the definition. */
-function findMistake<T>(
+async function findMistake<T>(
   histories: fc.Arbitrary<T>,
   judge: (history: T) => unknown,
   definition: (history: T) => unknown,
-): T | null {
+): Promise<T | null> {
   const property = fc.property(histories, (history) => {
     expect(judge(history)).toEqual(definition(history));
   });
-  const { counterexample } = fc.check(property, { numRuns: RUNS, seed: 3 });
+  const { counterexample } = await checkProperty(property, { numRuns: RUNS, seed: 3 });
   return counterexample?.[0] ?? null;
 }
 
@@ -63,8 +64,8 @@ describe('the checker of sequential consistency', () => {
     (history: RegisterOperation[]): boolean =>
       checkSequentialConsistency(changed, history).verdict === 'sequential';
 
-  it('agrees with the definition on small histories', () => {
-    expect(findMistake(histories, judgeWith(model), definition)).toBe(null);
+  it('agrees with the definition on small histories', async () => {
+    expect(await findMistake(histories, judgeWith(model), definition)).toBe(null);
   });
 
   const broken: Record<string, (history: RegisterOperation[]) => boolean> = {
@@ -76,8 +77,8 @@ describe('the checker of sequential consistency', () => {
       judgeWith(model)(history.map((each) => ({ ...each, returnAt: each.callAt }))),
   };
   for (const [bug, judge] of Object.entries(broken)) {
-    it(`would be caught if it ${bug}`, () => {
-      expect(findMistake(histories, judge, definition)).not.toBe(null);
+    it(`would be caught if it ${bug}`, async () => {
+      expect(await findMistake(histories, judge, definition)).not.toBe(null);
     });
   }
 });
@@ -112,16 +113,16 @@ describe('the checker of session guarantees', () => {
   const definition = (history: SessionOperation[]): string[] => brokenGuarantees(history);
   const once = (history: SessionOperation[]): string[] => [...new Set(judge(history))];
 
-  it('agrees with the definition of each guarantee on small histories', () => {
-    expect(findMistake(histories, once, definition)).toBe(null);
+  it('agrees with the definition of each guarantee on small histories', async () => {
+    expect(await findMistake(histories, once, definition)).toBe(null);
   });
 
   it.each(['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'])(
     'would be caught if it overlooked %s',
-    (overlooked) => {
+    async (overlooked) => {
       const without = (history: SessionOperation[]): string[] =>
         once(history).filter((each) => !each.endsWith(overlooked));
-      expect(findMistake(histories, without, definition)).not.toBe(null);
+      expect(await findMistake(histories, without, definition)).not.toBe(null);
     },
   );
 });

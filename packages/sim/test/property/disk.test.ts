@@ -3,6 +3,7 @@ import { alteredFiles } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 
 const SLOTS = 8;
 const SLOT_BYTES = 150;
@@ -76,7 +77,7 @@ describe('a simulated disk', () => {
   it('keeps synced data and invents none', async () => {
     let losses = 0;
     await fc.assert(
-      fc.asyncProperty(scripts, async ([seed, steps]) => {
+      fc.property(scripts, async ([seed, steps]) => {
         const { lost } = await run(seed, [...steps, { kind: 'crash' }]);
         if (lost) losses += 1;
       }),
@@ -89,10 +90,10 @@ describe('a simulated disk', () => {
   it('would be caught if datasync resolved before anything is kept', async () => {
     const forgetful = (fileSystem: FileSystem): FileSystem =>
       alteredFiles(fileSystem, () => ({ datasync: async () => {} }));
-    const check = fc.asyncProperty(scripts, async ([seed, steps]) => {
+    const check = fc.property(scripts, async ([seed, steps]) => {
       await run(seed, [...steps, { kind: 'crash' }], forgetful);
     });
-    expect((await fc.check(check, { numRuns: 600, seed: 3 })).failed).toBe(true);
+    expect((await checkProperty(check, { numRuns: 600, seed: 3 })).failed).toBe(true);
   });
 
   it('produces every kind of torn or lost unsynced write', () => {

@@ -20,6 +20,7 @@ import {
 } from '@ds/sim';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { isLinearizable } from './definitions.ts';
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
@@ -56,17 +57,20 @@ const judgeWith =
     checkLinearizability(model, operations).verdict === 'linearizable';
 
 /** The first history on which `judge` contradicts the definition. */
-function findMistake(judge: Judge, runs: number): readonly RegisterOperation[] | null {
+async function findMistake(
+  judge: Judge,
+  runs: number,
+): Promise<readonly RegisterOperation[] | null> {
   const property = fc.property(history, (operations) => {
     expect(judge(operations)).toBe(isLinearizable(registerModel(0), operations));
   });
-  const { counterexample } = fc.check(property, { numRuns: runs, seed: 1 });
+  const { counterexample } = await checkProperty(property, { numRuns: runs, seed: 1 });
   return counterexample?.[0] ?? null;
 }
 
 describe('the checker', () => {
-  it('agrees with the definition on small histories', () => {
-    expect(findMistake(judgeWith(registerModel(0)), 10_000)).toBe(null);
+  it('agrees with the definition on small histories', async () => {
+    expect(await findMistake(judgeWith(registerModel(0)), 10_000)).toBe(null);
   });
 
   const model = registerModel(0);
@@ -97,8 +101,8 @@ describe('the checker', () => {
       ),
   };
   for (const [bug, judge] of Object.entries(broken)) {
-    it(`would be caught if it ${bug}`, () => {
-      expect(findMistake(judge, 10_000)).not.toBe(null);
+    it(`would be caught if it ${bug}`, async () => {
+      expect(await findMistake(judge, 10_000)).not.toBe(null);
     });
   }
 });
@@ -124,12 +128,12 @@ function histories<Input, Output>(
 }
 
 describe('every model', () => {
-  const agrees = <State, Input, Output>(
+  const agrees = async <State, Input, Output>(
     model: Model<State, Input, Output>,
     asked: fc.Arbitrary<readonly [Input, Output]>,
-  ): Set<string> => {
+  ): Promise<Set<string>> => {
     const verdicts = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(histories(asked), (operations) => {
         const verdict = isLinearizable(model, operations) ? 'linearizable' : 'violated';
         verdicts.add(verdict);
@@ -143,7 +147,7 @@ describe('every model', () => {
   };
   const both = new Set(['linearizable', 'violated']);
 
-  it('agrees with the definition: a key-value store', () => {
+  it('agrees with the definition: a key-value store', async () => {
     const key = fc.constantFrom('k', 'l');
     const text = fc.constantFrom('x', 'y');
     const asked: fc.Arbitrary<readonly [KeyValueInput, KeyValueOutput]> = fc.oneof(
@@ -157,18 +161,18 @@ describe('every model', () => {
         .tuple(key, fc.constantFrom(undefined, 'x'), text, fc.boolean())
         .map(([k, from, to, ok]) => [{ kind: 'cas', key: k, from, to }, { ok }] as const),
     );
-    expect(agrees(keyValueModel(), asked)).toEqual(both);
+    expect(await agrees(keyValueModel(), asked)).toEqual(both);
   });
 
-  it('agrees with the definition: a queue', () => {
+  it('agrees with the definition: a queue', async () => {
     const asked: fc.Arbitrary<readonly [QueueInput, QueueOutput]> = fc.oneof(
       fc.constantFrom(1, '1').map((value) => [{ kind: 'enqueue', value }, {}] as const),
       fc.constantFrom(undefined, 1, '1').map((value) => [{ kind: 'dequeue' }, { value }] as const),
     );
-    expect(agrees(queueModel(), asked)).toEqual(both);
+    expect(await agrees(queueModel(), asked)).toEqual(both);
   });
 
-  it('agrees with the definition: a lock', () => {
+  it('agrees with the definition: a lock', async () => {
     const asked: fc.Arbitrary<readonly [LockInput, LockOutput]> = fc
       .tuple(
         fc.constantFrom('acquire', 'release'),
@@ -180,7 +184,7 @@ describe('every model', () => {
         { kind, owner },
         ok && token !== undefined && kind === 'acquire' ? { ok, token } : { ok },
       ]);
-    expect(agrees(lockModel(), asked)).toEqual(both);
+    expect(await agrees(lockModel(), asked)).toEqual(both);
   });
 });
 
@@ -225,7 +229,7 @@ describe('indeterminate operations', () => {
 });
 
 describe('the versioned model', () => {
-  it('accepts every history of a correct versioned store', () => {
+  it('accepts every history of a correct versioned store', async () => {
     const key = fc.constantFrom('a', 'b');
     const version = fc.integer({ min: 0, max: 12 });
     const input = fc.oneof<fc.Arbitrary<VersionedInput>[]>(
@@ -239,7 +243,7 @@ describe('the versioned model', () => {
       }),
     );
     const script = fc.array(fc.tuple(input, fc.boolean(), fc.boolean()), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(script, (steps) => {
         const operations = runStore(steps);
         for (const partition of [true, false]) {

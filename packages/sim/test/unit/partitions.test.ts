@@ -44,8 +44,8 @@ describe('a partition', () => {
     expect(reached(nodes, partition, 'n4')).toEqual(new Set(['n2', 'n3', 'n4']));
   });
 
-  it('into a ring of majorities shows every node a majority, and no two the same', () => {
-    fc.assert(
+  it('into a ring of majorities shows every node a majority, and no two the same', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 4, max: 25 }), (count) => {
         const nodes = nodesOf(count);
         const partition = majoritiesRing(nodes);

@@ -60,7 +60,7 @@ describe('a store and a sorted array', () => {
   for (const seed of seedsFrom(1, 2)) {
     it(`agree after any sequence of operations (seed ${seed})`, async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
+        fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
           const subject = new Subject();
           await subject.open();
           for (const each of steps) await subject.take(each);

@@ -8,8 +8,8 @@ const key: fc.Arbitrary<Uint8Array> = fc
   .array(fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, fc.nat(255)), { maxLength: 6 })
   .map((bytes) => Uint8Array.from(bytes));
 
-it('a stored key is never empty, and round-trips', () => {
-  fc.assert(
+it('a stored key is never empty, and round-trips', async () => {
+  await fc.assert(
     fc.property(key, (original) => {
       const stored = toStoredKey(original);
       expect(stored.length).toBeGreaterThan(0);
@@ -18,8 +18,8 @@ it('a stored key is never empty, and round-trips', () => {
   );
 });
 
-it('encoding preserves key order', () => {
-  fc.assert(
+it('encoding preserves key order', async () => {
+  await fc.assert(
     fc.property(key, key, (a, b) => {
       const stored = compareBytes(toStoredKey(a), toStoredKey(b));
       expect(Math.sign(stored)).toBe(Math.sign(compareBytes(a, b)));

@@ -15,8 +15,8 @@ describe('crc32', () => {
   });
 
   // zlib has it from Node 20.15 and 22.2 on.
-  it('agrees with zlib for any bytes, any part of them, in any pieces', () => {
-    fc.assert(
+  it('agrees with zlib for any bytes, any part of them, in any pieces', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200), (bytes, a, b) => {
         const start = Math.min(a, b, bytes.length);
         const end = Math.min(Math.max(a, b), bytes.length);
@@ -34,13 +34,13 @@ describe('the CRC-32 of the host', () => {
     expect(() => useHostCrc32(() => 0)).toThrow(RangeError);
   });
 
-  it('is used for long inputs at any offset and chunking, and never for short ones', () => {
+  it('is used for long inputs at any offset and chunking, and never for short ones', async () => {
     const lengths: number[] = [];
     useHostCrc32((bytes, seed) => {
       lengths.push(bytes.length);
       return zlibCrc32(bytes, seed);
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 300, maxLength: 500 }), fc.nat(500), (bytes, a) => {
         const start = a % bytes.length;
         const wanted = zlibCrc32(bytes.subarray(start), zlibCrc32(bytes.subarray(0, start)));
@@ -60,8 +60,8 @@ describe('byte strings', () => {
     fc.tuple(bytes, bytes).map(([a, b]) => [a, Uint8Array.of(...a, ...b)] as const),
   );
 
-  it('compare as Buffer.compare does', () => {
-    fc.assert(
+  it('compare as Buffer.compare does', async () => {
+    await fc.assert(
       fc.property(pair, ([a, b]) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b));
         expect(Math.sign(compareBytes(b, a))).toBe(Buffer.compare(b, a));
@@ -69,8 +69,8 @@ describe('byte strings', () => {
     );
   });
 
-  it('are within bounds according to their order', () => {
-    fc.assert(
+  it('are within bounds according to their order', async () => {
+    await fc.assert(
       fc.property(bytes, pair, (key, [from, to]) => {
         const above = Buffer.compare(key, from);
         const below = Buffer.compare(key, to);
@@ -83,9 +83,9 @@ describe('byte strings', () => {
 });
 
 describe('the bounds of a prefix', () => {
-  it('hold the keys that begin with it, and no others', () => {
+  it('hold the keys that begin with it, and no others', async () => {
     const few = fc.uint8Array({ maxLength: 4 }).map((key) => key.map((byte) => byte | 0xfc));
-    fc.assert(
+    await fc.assert(
       fc.property(few, few, (prefix, key) => {
         const begins = prefix.every((byte, i) => key[i] === byte);
         expect(withinBounds(key, prefixBounds(prefix))).toBe(begins);

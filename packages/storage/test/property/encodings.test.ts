@@ -38,16 +38,21 @@ const { packable } = fc.letrec((tie) => ({
     fc.date(),
     text,
     bytes,
-    fc.array(tie('packable'), { maxLength: 4 }),
-    fc.array(fc.tuple(field, tie('packable')), { maxLength: 4 }).map(Object.fromEntries),
+    // Without `size: 'max'`, fast-check leaves most nested collections empty.
+    fc.array(tie('packable'), { maxLength: 4, size: 'max' }),
     fc
-      .array(fc.tuple(tie('packable'), tie('packable')), { maxLength: 3 })
+      .array(fc.tuple(field, tie('packable')), { maxLength: 4, size: 'max' })
+      .map(Object.fromEntries),
+    fc
+      .array(fc.tuple(tie('packable'), tie('packable')), { maxLength: 3, size: 'max' })
       .map((all) => new Map(all)),
-    fc.array(tie('packable'), { maxLength: 3 }).map((all) => new Set(all)),
+    fc.array(tie('packable'), { maxLength: 3, size: 'max' }).map((all) => new Set(all)),
   ),
 }));
 const VALUES = {
-  json: fc.jsonValue({ stringUnit: 'binary' }).map((value) => JSON.parse(JSON.stringify(value))),
+  json: fc
+    .jsonValue({ stringUnit: 'binary', depthSize: 'medium' })
+    .map((value) => JSON.parse(JSON.stringify(value))),
   msgpack: packable,
   text: anyText,
   bytes,
@@ -68,7 +73,7 @@ it.each(['json', 'msgpack', 'text', 'bytes'] as const)(
   '%s reads back what was written',
   (encoding) =>
     fc.assert(
-      fc.asyncProperty(fc.array(VALUES[encoding], { minLength: 1 }), async (values) => {
+      fc.property(fc.array(VALUES[encoding], { minLength: 1 }), async (values) => {
         const store = new MemoryStore();
         const db = typedStore<unknown, number, typeof encoding>(store, { encoding });
         for (const [key, value] of values.entries()) await db.put(key, value);
@@ -85,9 +90,9 @@ it.each(['json', 'msgpack', 'text', 'bytes'] as const)(
 
 it.each(['json', 'msgpack', 'text'] as const)(
   '%s decodes any bytes, or throws its own error',
-  (encoding) => {
+  async (encoding) => {
     const trailer = { json: [0x0a], msgpack: [0, 0, 0, 3], text: [1] }[encoding];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 12 }),
         fc.uint8Array({ maxLength: 12 }),

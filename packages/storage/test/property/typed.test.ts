@@ -71,7 +71,7 @@ const keysOf = (entries: Iterable<{ key: Key }>): KeyPart[][] =>
 describe('typed keys', () => {
   it('sort as their values do, and read back unchanged', () =>
     fc.assert(
-      fc.asyncProperty(fc.array(tuple, { size: 'medium' }), tuple, async (keys, bound) => {
+      fc.property(fc.array(tuple, { size: 'medium' }), tuple, async (keys, bound) => {
         const { db, sorted } = await filled(keys);
         expect(keysOf(db.range())).toEqual(sorted);
         expect(keysOf(db.range({ gt: bound }))).toEqual(
@@ -86,7 +86,7 @@ describe('typed keys', () => {
 
   it('are the same alone and as a tuple of one', () =>
     fc.assert(
-      fc.asyncProperty(fc.oneof(text, part), async (key) => {
+      fc.property(fc.oneof(text, part), async (key) => {
         expect((await filled([[key]])).db.get(key)).toBe(0);
       }),
       SEEDED,
@@ -94,7 +94,7 @@ describe('typed keys', () => {
 
   it('match a tuple prefix by whole parts, and a string prefix by characters', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.tuple(text, part), { size: 'medium' }),
         text,
         async (keys, prefix) => {

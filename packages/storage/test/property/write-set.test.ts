@@ -25,7 +25,7 @@ const bounds = fc
 const step = fc.record({ batch: fc.array(change), isKept: fc.boolean(), bounds, key });
 
 it('reads like a store that has applied the changes that were not rolled back', async () => {
-  const property = fc.asyncProperty(fc.array(change), fc.array(step), async (initial, steps) => {
+  const property = fc.property(fc.array(change), fc.array(step), async (initial, steps) => {
     const [store, model] = [new MemoryStore(), new MemoryStore()];
     await Promise.all([store.write(initial), model.write(initial)]);
     const writes = new WriteSet(store);

@@ -24,7 +24,7 @@ describe('under handovers and Back', () => {
   );
   const check = (plant?: (world: World) => void) =>
     fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 120, maxLength: 150 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 120, maxLength: 150 }), async (steps) => {
         const { world, tabs, db } = await started(sequencedStore());
         plant?.(world);
         const counts: number[] = [];

@@ -53,7 +53,7 @@ describe('under handovers', () => {
   );
   const check = (plant?: Plant) =>
     fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 60, maxLength: 90 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 60, maxLength: 90 }), async (steps) => {
         const store = recordingStore(plant);
         const world = await started(store);
         const tabs = Array.from({ length: TABS }, () => world.connect());

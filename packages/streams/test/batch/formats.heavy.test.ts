@@ -150,7 +150,7 @@ it('every JSON line is in exactly one split', async () => {
       fc.constantFrom('\n', '\r\n', '\n\n'),
     ),
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     lines,
     fc.integer({ min: 1, max: 30 }),
     fc.boolean(),
@@ -455,7 +455,7 @@ describe('output', () => {
     async (format) => {
       const cell = fc.constantFrom('', ' ', '\u00a0', '\ufeff', '\t', '\n', 'x');
       const table = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.array(fc.tuple(cell, cell, cell)));
-      const property = fc.asyncProperty(table, async ([width, cells]) => {
+      const property = fc.property(table, async ([width, cells]) => {
         const names = ['a', 'b', 'c'].slice(0, width);
         const columns = Object.fromEntries(names.map((name) => [name, 'string' as const]));
         const rows = cells.map((row) =>
@@ -526,7 +526,10 @@ describe.each([1, 2])('Parquet pages of version %i with checksums', (version) =>
 
 describe('a JSON number with more digits than a double needs', () => {
   it('is read if it is a double printed with ten decimals, as pandas does', async () => {
-    const cents = fc.sample(fc.integer({ min: -1e15, max: 1e15 }), { seed: 1, numRuns: 2_000 });
+    const cents = await fc.sample(fc.integer({ min: -1e15, max: 1e15 }), {
+      seed: 1,
+      numRuns: 2_000,
+    });
     const values = cents.map((each) => each / 100).filter((each) => Math.abs(each) > 1e6);
     const lines = values.map((each) => `{"a":${each.toFixed(10)}}`).join('\n');
     expect((await read('a.jsonl', lines)).rows).toEqual(values.map((a) => ({ a })));
@@ -537,7 +540,12 @@ describe('a JSON number with more digits than a double needs', () => {
 
   it('is read if it is a double printed with 17 digits, at any magnitude', async () => {
     const doubles = fc.double({ noNaN: true, noDefaultInfinity: true, min: Number.MIN_VALUE });
-    const values = [...fc.sample(doubles, { seed: 1, numRuns: 500 }), 2 ** 56, -(2 ** 54), 1e23];
+    const values = [
+      ...(await fc.sample(doubles, { seed: 1, numRuns: 500 })),
+      2 ** 56,
+      -(2 ** 54),
+      1e23,
+    ];
     const texts = values.map((each) => each.toPrecision(17));
     const rows = values.map((a) => ({ a }));
     const lines = texts.map((text) => `{"a":${text}}`).join('\n');

@@ -43,7 +43,7 @@ describe('operators equal a plain computation, however they spill', () => {
   ];
   it.each(joins)('the %s %s join', async (strategy, type) => {
     const job = input.join(dataset<Row>('right'), { on: 'key', type, strategy });
-    const property = fc.asyncProperty(rows, rows, tuning, async (left, right, options) => {
+    const property = fc.property(rows, rows, tuning, async (left, right, options) => {
       const memoryBytes = strategy === 'broadcast' ? 1e6 : options.memoryBytes;
       const result = await collect(job, { in: left, right }, { ...options, memoryBytes });
       expect(sorted(result.rows)).toEqual(sorted(nestedLoopJoin(left, right, type)));
@@ -53,7 +53,7 @@ describe('operators equal a plain computation, however they spill', () => {
 
   it('union keeps the order of its sides, through every operator', async () => {
     const both = input.union(dataset<Row>('right'));
-    const property = fc.asyncProperty(rows, rows, tuning, async (left, right, options) => {
+    const property = fc.property(rows, rows, tuning, async (left, right, options) => {
       const run = async (job: Dataset, more = {}) =>
         (await collect(job, { in: left, right }, { ...options, ...more })).rows;
       const all = [...left, ...right];
@@ -70,7 +70,7 @@ describe('operators equal a plain computation, however they spill', () => {
   });
 
   it('distinct keeps the first row of a key, and limit the first rows', async () => {
-    const property = fc.asyncProperty(rows, fc.nat(45), tuning, async (all, count, options) => {
+    const property = fc.property(rows, fc.nat(45), tuning, async (all, count, options) => {
       const run = async (job: Dataset) => (await collect(job, { in: all }, options)).rows;
       const firsts = all.filter(
         ({ key }, at) => all.findIndex((row) => compareKeys(row.key, key) === 0) === at,
@@ -94,26 +94,21 @@ describe('operators equal a plain computation, however they spill', () => {
 
   it('reduceByKey folds in input order, and sortBy is stable', async () => {
     const lists = input.map(({ key, id }) => [key, [id]]).reduceByKey((a, b) => [...a, ...b]);
-    const property = fc.asyncProperty(
-      rows,
-      tuning,
-      fc.boolean(),
-      async (all, options, descending) => {
-        const expected = new Map<string, [Key, number[]]>();
-        for (const { key, id } of all) {
-          expected.set(JSON.stringify(key), [
-            key,
-            [...(expected.get(JSON.stringify(key))?.[1] ?? []), id],
-          ]);
-        }
-        expect(sorted((await collect(lists, { in: all }, options)).rows)).toEqual(
-          sorted([...expected.values()]),
-        );
-        expect(
-          (await collect(input.sortBy('key', { descending }), { in: all }, options)).rows,
-        ).toEqual(all.toSorted((a, b) => (descending ? -1 : 1) * compareKeys(a.key, b.key)));
-      },
-    );
+    const property = fc.property(rows, tuning, fc.boolean(), async (all, options, descending) => {
+      const expected = new Map<string, [Key, number[]]>();
+      for (const { key, id } of all) {
+        expected.set(JSON.stringify(key), [
+          key,
+          [...(expected.get(JSON.stringify(key))?.[1] ?? []), id],
+        ]);
+      }
+      expect(sorted((await collect(lists, { in: all }, options)).rows)).toEqual(
+        sorted([...expected.values()]),
+      );
+      expect(
+        (await collect(input.sortBy('key', { descending }), { in: all }, options)).rows,
+      ).toEqual(all.toSorted((a, b) => (descending ? -1 : 1) * compareKeys(a.key, b.key)));
+    });
     await fc.assert(property, { seed: 2, numRuns: 12 });
   });
 
@@ -143,7 +138,7 @@ describe('operators equal a plain computation, however they spill', () => {
   });
 });
 
-it('equal keys have equal hashes, and sortable text has the order of its keys', () => {
+it('equal keys have equal hashes, and sortable text has the order of its keys', async () => {
   const scalar = fc.oneof(
     keys,
     fc.double({ noNaN: true, noDefaultInfinity: true }),
@@ -158,10 +153,10 @@ it('equal keys have equal hashes, and sortable text has the order of its keys', 
     expect(order).toBe(Math.sign(compareKeys(a, b)) * (descending ? -1 : 1) + 0);
     expect(hashKey(a)).toBe(hashKey(JSON.parse(JSON.stringify(a))));
   });
-  fc.assert(property, { seed: 3, numRuns: 500 });
+  await fc.assert(property, { seed: 3, numRuns: 500 });
 });
 
-it('a malformed message is rejected', () => {
+it('a malformed message is rejected', async () => {
   const kind = fc.constantFrom(
     'open',
     'renew',
@@ -184,7 +179,7 @@ it('a malformed message is rejected', () => {
     expect(() => decodeRequest(message)).toThrow(TypeError);
     expect(() => decodeResponse(message)).toThrow(TypeError);
   });
-  fc.assert(property, { seed: 4, numRuns: 50 });
+  await fc.assert(property, { seed: 4, numRuns: 50 });
 });
 
 describe('a mistake fails the job with its cause', () => {

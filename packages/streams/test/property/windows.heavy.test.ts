@@ -136,7 +136,7 @@ describe.each<[string, fc.Arbitrary<Window>]>([
   ['sliding', upTo(12, 1).map(sliding)],
   ['session', upTo(8, 1).map(session)],
 ])('%s windows', (_, window) => {
-  it('match their definition, and restarts change neither results nor their order', () => {
+  it('match their definition, and restarts change neither results nor their order', async () => {
     const scenarios = fc.record({
       window,
       merges: fc.boolean(),
@@ -154,6 +154,6 @@ describe.each<[string, fc.Arbitrary<Window>]>([
       expect(lines.sort()).toEqual(oracle(scenario));
       expect(JSON.stringify(run(scenario, true))).toBe(JSON.stringify(outputs));
     });
-    fc.assert(property, { seed: 1, numRuns: 100 });
+    await fc.assert(property, { seed: 1, numRuns: 100 });
   });
 });

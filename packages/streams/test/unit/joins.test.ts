@@ -94,7 +94,7 @@ function asOf(input: readonly Event[], side: number, key: string, time: number):
 }
 
 describe('with and without restarts', () => {
-  it('an interval join equals a nested loop, and releases its state', () => {
+  it('an interval join equals a nested loop, and releases its state', async () => {
     const property = fc.property(
       events,
       types,
@@ -113,10 +113,10 @@ describe('with and without restarts', () => {
         expect(entries).toBe(0);
       },
     );
-    fc.assert(property, check);
+    await fc.assert(property, check);
   });
 
-  it('a window join equals a nested loop per window, and releases its state', () => {
+  it('a window join equals a nested loop per window, and releases its state', async () => {
     const property = fc.property(
       events,
       types,
@@ -136,13 +136,13 @@ describe('with and without restarts', () => {
         expect(entries).toBe(0);
       },
     );
-    fc.assert(property, check);
+    await fc.assert(property, check);
   });
 
   const liveRows = (input: readonly Event[], side: number) =>
     ['a', 'b/1'].filter((key) => asOf(input, side, key, Infinity) !== null).length;
 
-  it('a versioned lookup reads the row as of the record, and keeps only live rows', () => {
+  it('a versioned lookup reads the row as of the record, and keeps only live rows', async () => {
     const property = fc.property(events, (input) => {
       const p = new Pipeline();
       p.stream('L', source)
@@ -155,10 +155,10 @@ describe('with and without restarts', () => {
       );
       expect(resultOf(p, input)).toEqual({ out, entries: liveRows(input, 1) });
     });
-    fc.assert(property, check);
+    await fc.assert(property, check);
   });
 
-  it('a join of versioned tables ends with the newest rows, and forgets deletions', () => {
+  it('a join of versioned tables ends with the newest rows, and forgets deletions', async () => {
     const property = fc.property(events, (input) => {
       const p = new Pipeline();
       const table = (name: string) => p.table(name, { ...source, versioned: true });
@@ -172,7 +172,7 @@ describe('with and without restarts', () => {
       }
       expect(entries).toBe(liveRows(input, 0) + liveRows(input, 1));
     });
-    fc.assert(property, check);
+    await fc.assert(property, check);
   });
 });
 

@@ -17,8 +17,8 @@ const name = fc.string({
 
 const dropsOf = (node: BusNode): number => Object.values(node.drops()).reduce((a, b) => a + b, 0);
 
-it('every name becomes one literal token, from which it can be read', () => {
-  fc.assert(
+it('every name becomes one literal token, from which it can be read', async () => {
+  await fc.assert(
     fc.property(name, name, (cluster, self) => {
       const subject = natsPermissions({ cluster, self }).publish[1]!;
       expect(subject).toMatch(/^ds\.[\w%-]+\.all\.[\w%-]+$/);
@@ -32,7 +32,7 @@ it.each(['%61', '%2e', '%', '%FF', '%ED%A0%80', '*', 'é', 'x'.repeat(129)])(
   (token) => expect(senderOf(`ds.test.all.${token}`)).toBeUndefined(),
 );
 
-it('arbitrary bytes and altered packets are counted, and leave the session intact', () => {
+it('arbitrary bytes and altered packets are counted, and leave the session intact', async () => {
   const bus = new MemoryBus();
   const { a, b } = bus.pair();
   a.channel.send('b', 'genuine');
@@ -49,7 +49,7 @@ it('arbitrary bytes and altered packets are counted, and leave the session intac
     subject: fc.oneof(fc.constant('a'), name).map((token) => `ds.test.to.b.${token}`),
     packet: fc.uint8Array({ minLength: 1, maxLength: 100, size: 'max' }).map((x) => Buffer.from(x)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(altered, arbitrary), (published) => {
       const before = dropsOf(b);
       bus.deliver(published);
@@ -62,11 +62,11 @@ it('arbitrary bytes and altered packets are counted, and leave the session intac
   expect([b.received, kindsOf(b)]).toEqual([['genuine'], ['up']]);
 });
 
-it('an authentic packet with arbitrary content at most ends its own session', () => {
+it('an authentic packet with arbitrary content at most ends its own session', async () => {
   const reasons = new Set<string>();
   const kind = fc.integer({ min: DATA, max: CLOSE });
   const tooDeep = Uint8Array.of(0xa1, 0x78, ...Array(70).fill(0x91), 0);
-  fc.assert(
+  await fc.assert(
     fc.property(kind, fc.uint8Array(), (kind, body) => {
       const bus = new MemoryBus();
       const { b } = bus.pair();

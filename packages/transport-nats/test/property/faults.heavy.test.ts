@@ -12,9 +12,9 @@ const step = fc.tuple(
   fc.nat(999),
 );
 
-it('despite loss, reordering and replay, each incarnation delivers a prefix, and peers reconnect', () => {
+it('despite loss, reordering and replay, each incarnation delivers a prefix, and peers reconnect', async () => {
   let incarnations = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const bus = new MemoryBus();
       bus.maxPayloadBytes = 128;

@@ -15,7 +15,7 @@ function readerInto(records: (Buffer | string)[], maxFrameBytes: number): Record
   });
 }
 
-it('frames arrive whole and in order, wherever the stream is cut', () => {
+it('frames arrive whole and in order, wherever the stream is cut', async () => {
   const length = fc.oneof(fc.nat(5), fc.nat(300), fc.constantFrom(MAX_BODY_BYTES - 4, 200_000));
   const lengths = fc.array(length, { maxLength: 6 });
   const property = fc.property(lengths, fc.integer({ min: 1, max: 9 }), (sizes, firstCut) => {
@@ -34,10 +34,10 @@ it('frames arrive whole and in order, wherever the stream is cut', () => {
     }
     expect(records.map(String)).toEqual([...frames.map(String), 'done']);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it('arbitrary bytes yield only records within the limits, or a protocol error', () => {
+it('arbitrary bytes yield only records within the limits, or a protocol error', async () => {
   const bytes = fc.array(fc.oneof(fc.constantFrom(0, 0, 128), fc.nat(255)), { maxLength: 300 });
   const property = fc.property(bytes, (input) => {
     const records: (Buffer | string)[] = [];
@@ -48,5 +48,5 @@ it('arbitrary bytes yield only records within the limits, or a protocol error', 
     }
     expect(records.filter((record) => record.length > 100)).toEqual([]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -104,7 +104,7 @@ class Pair {
   }
 
   run(ms: number): void {
-    for (const end = this.clock.monotonic() + ms; this.clock.monotonic() < end; ) {
+    for (const end = this.clock.monotonic() + ms; this.clock.monotonic() < end;) {
       this.clock.advance(10);
       this.drain();
     }
@@ -123,8 +123,8 @@ class Pair {
 }
 
 /** Checks that a simultaneous open gives one connection, immediately and without flapping. */
-function meetsOnce(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
-  return fc.check(
+function meetsOnce(PeeringUnderTest: PeeringClass): Promise<void> {
+  return fc.assert(
     fc.property(fc.nat(), (seed) => {
       const pair = new Pair(PeeringUnderTest, seed);
       pair.start();
@@ -140,8 +140,8 @@ function meetsOnce(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
 }
 
 /** Checks that a half-open connection is replaced well before `deadAfterMs`. */
-function recovers(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
-  return fc.check(
+function recovers(PeeringUnderTest: PeeringClass): Promise<void> {
+  return fc.assert(
     fc.property(fc.nat(), (seed) => {
       const pair = new Pair(PeeringUnderTest, seed);
       pair.start();
@@ -158,19 +158,19 @@ function recovers(PeeringUnderTest: PeeringClass): fc.RunDetails<[number]> {
 }
 
 describe('two nodes that dial each other', () => {
-  it('get exactly one connection in every interleaving', () => {
-    expect(fc.defaultReportMessage(meetsOnce(Peering))).toBeUndefined();
-    expect(meetsOnce(Undecided).failed).toBe(true);
-    expect(meetsOnce(Stubborn).failed).toBe(true);
+  it('get exactly one connection in every interleaving', async () => {
+    await meetsOnce(Peering);
+    await expect(meetsOnce(Undecided)).rejects.toThrow(/Property failed/);
+    await expect(meetsOnce(Stubborn)).rejects.toThrow(/Property failed/);
   });
 
-  it('reconnect immediately when only one of them noticed the loss', () => {
-    expect(fc.defaultReportMessage(recovers(Peering))).toBeUndefined();
-    expect(recovers(Silent).failed).toBe(true);
+  it('reconnect immediately when only one of them noticed the loss', async () => {
+    await recovers(Peering);
+    await expect(recovers(Silent)).rejects.toThrow(/Property failed/);
   });
 
-  it('do not report a superseded dial, even after earlier failures', () => {
-    fc.assert(
+  it('do not report a superseded dial, even after earlier failures', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const pair = new Pair(Peering, seed);
         const { a, b } = pair.nodes;
@@ -190,8 +190,8 @@ describe('two nodes that dial each other', () => {
     );
   });
 
-  it('agree on one connection after any faults, with increasing incarnations', () => {
-    fc.assert(
+  it('agree on one connection after any faults, with increasing incarnations', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const pair = new Pair(Peering, seed);
         pair.start();

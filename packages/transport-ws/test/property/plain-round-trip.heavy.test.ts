@@ -25,11 +25,12 @@ const plain = fc.letrec<{ value: unknown }>((tie) => ({
     fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     text,
     fc.uint8Array({ maxLength: 3_000 }).map((bytes) => Uint8Array.from(bytes)),
-    fc.array(tie('value'), { maxLength: 40 }),
+    // Without `size: 'max'`, fast-check leaves most nested collections empty.
+    fc.array(tie('value'), { maxLength: 10, size: 'max' }),
     fc.dictionary(
       text.filter((key) => key !== '__proto__'),
       tie('value'),
-      { maxKeys: 20, noNullPrototype: true },
+      { maxKeys: 10, size: 'max', noNullPrototype: true },
     ),
   ),
 })).value;
@@ -67,9 +68,9 @@ const pairs = codecs.flatMap(([from, writing]) =>
 );
 
 describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
-  it('is read as it was written, on its channel and in order', () => {
+  it('is read as it was written, on its channel and in order', async () => {
     const name = fc.string({ minLength: 1, maxLength: 16 }).filter((value) => value.isWellFormed());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(name, plain), { minLength: 1, maxLength: 30 }), (messages) => {
         const expected = structuredClone(messages);
         const received = read(reading, frames(writing, messages));
@@ -83,8 +84,8 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
     );
   });
 
-  it('has the size that measurePlain reported', () => {
-    for (const message of fc.sample(plain, 1_000)) {
+  it('has the size that measurePlain reported', async () => {
+    for (const message of await fc.sample(plain, { numRuns: 1_000 })) {
       const [sent] = frames(writing, [['c', message]]);
       const frame = reading.allocate(sent!.length);
       frame.set(sent!);
@@ -136,8 +137,8 @@ describe.each(pairs)('a message from $from to $to', ({ writing, reading }) => {
 });
 
 describe('an outgoing message', () => {
-  it('is encoded identically by both codecs', () => {
-    for (const message of fc.sample(plain, 1_000)) {
+  it('is encoded identically by both codecs', async () => {
+    for (const message of await fc.sample(plain, { numRuns: 1_000 })) {
       const [[, first], ...others] = codecs.map(([host, codec]) => [
         host,
         Buffer.concat(frames(codec, [['c', message]])).toString('hex'),

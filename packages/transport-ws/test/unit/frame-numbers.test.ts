@@ -64,8 +64,8 @@ async function lossyProxy(port: number): Promise<string> {
 }
 
 describe('frame numbers', () => {
-  it('stop a link at the first frame that is out of sequence, heartbeats included', () => {
-    fc.assert(deliversOnlyPrefixes(), { seed: 1 });
+  it('stop a link at the first frame that is out of sequence, heartbeats included', async () => {
+    await fc.assert(deliversOnlyPrefixes(), { seed: 1 });
   });
 
   it.each(['node', 'client'])('close the connection of a %s that loses a frame', async (kind) => {

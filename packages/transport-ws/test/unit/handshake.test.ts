@@ -147,8 +147,8 @@ describe('the handshake', () => {
     expect(() => a.accepted(reflected)).toThrow(ProtocolError);
   });
 
-  it('throws only ProtocolError on arbitrary input', () => {
-    fc.assert(
+  it('throws only ProtocolError on arbitrary input', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 400 }),
         fc.nat(5),

@@ -14,26 +14,30 @@ const plain = fc.letrec((tie) => ({
     fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     fc.string({ unit: 'grapheme' }),
     fc.uint8Array(),
-    fc.array(tie('value')),
+    // Without `size: 'max'`, fast-check leaves most nested collections empty.
+    fc.array(tie('value'), { maxLength: 10, size: 'max' }),
     fc.dictionary(
       fc.string().filter((key) => key !== '__proto__'),
       tie('value'),
+      { maxKeys: 10, size: 'max' },
     ),
   ),
 })).value;
 
 describe('plain data', () => {
-  it('is measured as MessagePack would write it', () => {
+  it('is measured as MessagePack would write it', async () => {
     for (const { message } of plainMessages)
       expect(measurePlain(message)).toBe(encode(message).length);
-    fc.assert(fc.property(plain, (message) => measurePlain(message) === encode(message).length));
+    await fc.assert(
+      fc.property(plain, (message) => measurePlain(message) === encode(message).length),
+    );
   });
 
-  it('is copied deeply, with -0 as 0', () => {
+  it('is copied deeply, with -0 as 0', async () => {
     for (const { message, arrives } of plainMessages) {
       expect(sameMessage(copyPlain(message), arrives)).toBe(true);
     }
-    fc.assert(
+    await fc.assert(
       fc.property(plain, (message) => {
         const copy = copyPlain(message);
         expect(sharesNothing(copy, message)).toBe(true);
@@ -42,9 +46,9 @@ describe('plain data', () => {
     );
   });
 
-  it('shares no byte with any other copy, whatever their lengths', () => {
+  it('shares no byte with any other copy, whatever their lengths', async () => {
     const lengths = fc.array(fc.integer({ min: 0, max: 2000 }), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, (lengths) => {
         const copies = lengths.map((length, at) => copyPlain(new Uint8Array(length).fill(at + 1)));
         return copies.every(

@@ -12,9 +12,9 @@ const key = fc
   .map(([length, tail]) => 'k'.repeat(length) + String.fromCharCode(...tail));
 const span = fc.record({ lower: key, upper: fc.option(key, { nil: undefined }) });
 
-it('a stored claim is small, and covers every key that its members read', () => {
+it('a stored claim is small, and covers every key that its members read', async () => {
   const keys = fc.array(key, { maxLength: 300, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.array(span, { maxLength: 12 }), fc.array(key), (reads, spans, others) => {
       const value = encodeClaims([
         { id: 'a', beat: 1, ...summarize([{ reads: new Set(reads), spans }]) },
@@ -41,10 +41,10 @@ it('a claim of keys covers no lock name, and one of lock names no key', () => {
   expect(covers(claimOf([LockNames.allDeletes(), ...many]), ['a'])).toBe(false);
 });
 
-it('any other JSON is rejected as a list of claims, or usable', () => {
+it('any other JSON is rejected as a list of claims, or usable', async () => {
   const field = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.constantFrom('a', 1, []));
   const claim = fc.record({ id: field, beat: field, keys: field, spans: field });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(field, fc.array(claim, { maxLength: 2 })), (claims) => {
       const decoded = decodeClaims(new TextEncoder().encode(JSON.stringify({ format: 1, claims })));
       for (const each of decoded ?? []) expect(typeof covers(each, ['k'])).toBe('boolean');

@@ -33,8 +33,8 @@ const envelope = fc.oneof(
 );
 const CORRUPT = expect.objectContaining({ code: 'TXN_CORRUPT' });
 
-it('an envelope round-trips, and any damage after the magic number is reported', () => {
-  fc.assert(
+it('an envelope round-trips, and any damage after the magic number is reported', async () => {
+  await fc.assert(
     fc.property(envelope, fc.nat(), fc.integer({ min: 1, max: 255 }), (stored, n, mask) => {
       const bytes = encode(stored);
       expect(decode(KEY, bytes)).toEqual(stored);
@@ -46,8 +46,8 @@ it('an envelope round-trips, and any damage after the magic number is reported',
   );
 });
 
-it('any body with a valid checksum is canonical or reported as corrupt', () => {
-  fc.assert(
+it('any body with a valid checksum is canonical or reported as corrupt', async () => {
+  await fc.assert(
     fc.property(fc.nat(3), fc.nat(6), fc.uint8Array({ max: 6 }), (format, type, body) => {
       const bytes = Uint8Array.from([...MAGIC, format, type, ...body, 0, 0, 0, 0]);
       const end = bytes.length - 4;

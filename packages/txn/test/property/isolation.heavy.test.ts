@@ -50,7 +50,7 @@ describe('the conflict graph', () => {
   it.each([
     ['refuses exactly the commits that close a cycle, and ends empty', undefined],
     ['admits no cycle when it drops old transactions', 0],
-  ])('%s', (_, maxOld) => {
+  ])('%s', async (_, maxOld) => {
     const events = fc.array(event, { minLength: 20, maxLength: 60 });
     const property = fc.property(events, (events) => {
       const graph = new ConflictGraph(maxOld);
@@ -77,7 +77,7 @@ describe('the conflict graph', () => {
       for (const { at } of open.values()) graph.end(at);
       expect(graph.size).toBe(0);
     });
-    fc.assert(property, runs(1000));
+    await fc.assert(property, runs(1000));
   });
 
   it('names the keys of a write skew', () => {
@@ -135,7 +135,7 @@ it('serializable, locking and serial transactions have a serial order among any 
   });
   const transactions = fc.array(transaction, { minLength: 3, maxLength: 5 });
   const turns = fc.array(fc.nat(59), { minLength: 25, maxLength: 25 });
-  const property = fc.asyncProperty(transactions, turns, async (transactions, turns) => {
+  const property = fc.property(transactions, turns, async (transactions, turns) => {
     const queues = transactions.map(({ operations, end }, txn) =>
       [...operations, end].map((word) => `${txn}${word}`),
     );

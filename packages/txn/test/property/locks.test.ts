@@ -45,7 +45,7 @@ describe('the lock table', () => {
   it.each([
     ['one request', false],
     ['several requests', true],
-  ])('is exclusive, fair and free of deadlock when owners wait for %s', (_, isConcurrent) => {
+  ])('is exclusive, fair and free of deadlock when owners wait for %s', async (_, isConcurrent) => {
     let victims = 0;
     const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const table = new LockTable();
@@ -87,11 +87,11 @@ describe('the lock table', () => {
       }
       return table.lockRange(new LockOwner(0), '', undefined, 'exclusive').waiting === undefined;
     });
-    fc.assert(property, SEEDED);
+    await fc.assert(property, SEEDED);
     expect(victims).toBeGreaterThan(100);
   });
 
-  it('aborts no one when locks are taken in key order', () => {
+  it('aborts no one when locks are taken in key order', async () => {
     const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const table = new LockTable();
       const owners = Array.from({ length: 6 }, (_, age) => new LockOwner(age));
@@ -101,10 +101,10 @@ describe('the lock table', () => {
         return table.lockKey(owner, key, mode).deadlocks.length === 0;
       });
     });
-    fc.assert(property, { ...SEEDED, numRuns: 200 });
+    await fc.assert(property, { ...SEEDED, numRuns: 200 });
   });
 
-  it('grants the conflicting requests of newcomers in order of arrival', () => {
+  it('grants the conflicting requests of newcomers in order of arrival', async () => {
     const property = fc.property(fc.array(step, { maxLength: 20, size: 'max' }), (steps) => {
       const table = new LockTable();
       let live: LockRequest[] = [];
@@ -119,7 +119,7 @@ describe('the lock table', () => {
         );
       });
     });
-    fc.assert(property, { ...SEEDED, numRuns: 300 });
+    await fc.assert(property, { ...SEEDED, numRuns: 300 });
   });
 
   it('inspects only logarithmically many unrelated intervals', () => {
