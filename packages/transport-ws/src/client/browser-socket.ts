@@ -62,7 +62,7 @@ export const sendRequest: SendRequest = async (url, { onData, ...request }) => {
   const init = { ...request, credentials: 'include', redirect: 'error' };
   const { status, body } = await fetch(url, init as RequestInit);
   // Safari cannot iterate over a stream.
-  for (const reader = body?.getReader(); reader; ) {
+  for (const reader = body?.getReader(); reader;) {
     const { value } = await reader.read();
     if (!value) break;
     if (status === 200) onData?.(value);
@@ -70,7 +70,7 @@ export const sendRequest: SendRequest = async (url, { onData, ...request }) => {
   return status;
 };
 
-/** @throws {TypeError} if the runtime has no global WebSocket, as in Node 20. */
+/** @throws {TypeError} if the runtime has no global WebSocket. */
 export function ownWebSocket(): WebSocketConstructor {
   if (globalThis.WebSocket) return globalThis.WebSocket;
   throw new TypeError('no global WebSocket: pass the WebSocket option, or use openClientTransport');

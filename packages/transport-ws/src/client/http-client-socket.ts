@@ -110,7 +110,7 @@ export class HttpClientSocket implements FrameSocket {
     };
     await this.#request('polling', 0, { onData });
     // An empty response ends the connection.
-    for (let acknowledged = 0; acknowledged < receivedBytes && !this.#leaving.signal.aborted; ) {
+    for (let acknowledged = 0; acknowledged < receivedBytes && !this.#leaving.signal.aborted;) {
       acknowledged = receivedBytes;
       await this.#request('poll', acknowledged, { onData });
     }

@@ -40,7 +40,7 @@ export class RecordQueue {
     const body = new Uint8Array(Math.min(this.#bytes, MAX_BODY_BYTES));
     const callbacks = new Set<(() => void) | undefined>();
     let whole = 0;
-    for (let at = 0; at < body.length; ) {
+    for (let at = 0; at < body.length;) {
       const part = this.#parts[whole]!;
       const length = Math.min(part.length, body.length - at);
       body.set(part.subarray(0, length), at);
@@ -91,7 +91,7 @@ export class RecordReader {
 
   /** @throws {ProtocolError} `too-large`. The reader must not be used afterwards. */
   read(bytes: Uint8Array): void {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const part = bytes.subarray(at, at + this.#target.length - this.#filled);
       this.#target.set(part, this.#filled);
       this.#filled += part.length;

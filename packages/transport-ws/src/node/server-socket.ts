@@ -9,7 +9,6 @@
  * file therefore responds to a request for another path only if no other listener could. Under the
  * same condition it returns offers of other protocols to the server as ordinary requests.
  */
-import { EventEmitter } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -22,7 +21,6 @@ import { pemOf } from '../authentication/tls-options.ts';
 import type { RefusalReason } from '../connection/close-reason.ts';
 import type { FrameSocket } from '../connection/frame-socket.ts';
 import { WebSocketTransportError } from '../errors.ts';
-import { declineUpgrade, offersWebSocket } from './declined-upgrade-socket.ts';
 import type {
   ResolvedListenOn,
   ResolvedPort,
@@ -31,6 +29,7 @@ import type {
   UpgradingServer,
 } from './listen-options.ts';
 import { NodeSocket, wsOptions } from './node-socket.ts';
+import { declineOtherUpgrades } from './other-upgrades.ts';
 import { onClaim } from './request-interception.ts';
 import type { RawRequest } from './upgrade-request.ts';
 
@@ -233,6 +232,10 @@ function isSharedPath(server: UpgradingServer, path: string): boolean {
   return server.listeners('upgrade').some((one) => sharedListeners.get(one as object) === path);
 }
 
+function hasOnlyOurListeners(server: UpgradingServer): boolean {
+  return server.listeners('upgrade').every((one) => sharedListeners.has(one as object));
+}
+
 function pathOf({ url = '/' }: IncomingMessage): string {
   return url.split('?', 1)[0]!;
 }
@@ -244,12 +247,7 @@ class SharedServerListener implements Listening {
   readonly #upgrade = (...args: unknown[]): void => {
     const [request, tcp, head] = args as [IncomingMessage, Duplex, Buffer];
     const path = pathOf(request);
-    const { server } = this.#at;
-    const listeners = server.listeners('upgrade') as object[];
-    const areAllOurs = listeners.every((one) => sharedListeners.has(one));
-    if (areAllOurs && !offersWebSocket(request) && server instanceof EventEmitter) {
-      if (listeners[0] === this.#upgrade) declineUpgrade(server, request, head);
-    } else if (this.#at.path === undefined || this.#at.path === path) {
+    if (this.#at.path === undefined || this.#at.path === path) {
       if (this.#unauthenticated.arrived(tcp)) this.#unauthenticated.upgrade(request, tcp, head);
     } else if (this.#mustSendNotFound(path) && this.#unauthenticated.arrived(tcp)) {
       // Destroy after responding, or a client that never closes its side would leak the socket.
@@ -262,6 +260,7 @@ class SharedServerListener implements Listening {
     this.#unauthenticated = new UnauthenticatedSockets(options);
     sharedListeners.set(this.#upgrade, at.path);
     at.server.on('upgrade', this.#upgrade);
+    declineOtherUpgrades(at.server, hasOnlyOurListeners);
   }
 
   get server(): UpgradingServer {

@@ -1,4 +1,5 @@
 /** A client listener on the HTTP server that also serves the page. */
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -178,9 +179,13 @@ describe('a client listener on a shared server', () => {
     closers.push(() => tcp.destroy());
     let received = '';
     tcp.on('data', (data) => (received += data));
-    tcp.write(`GET /page ${offer}\r\nPOST /two ${offer}Content-Length: 4\r\n\r\nab`);
+    tcp.write(`GET /page ${offer}\r\n`);
     await until(() => received.includes('</page >'), 'the first response');
-    tcp.write(`cdPUT /last ${offer}Transfer-Encoding: chunked\r\n\r\n2\r\nef\r\n0\r\n\r\n`);
+    tcp.write(`POST /two ${offer}Content-Length: 4\r\n\r\nab`);
+    await once(server, 'request');
+    tcp.write('cd');
+    await until(() => received.includes('</two'), 'the second response');
+    tcp.write(`PUT /last ${offer}Transfer-Encoding: chunked\r\n\r\n2\r\nef\r\n0\r\n\r\n`);
     await until(() => received.includes('</last'), 'the last response');
     expect(received.match(/<.*?>/g)).toEqual(['</page >', '</two abcd>', '</last ef>']);
   });
