@@ -52,7 +52,7 @@ const HOME = join(SCRATCH, 'runtimes');
 /** The permissions that docs/install.md names. The packages are linked, not in `node_modules`. */
 const DENO_FLAGS = [
   ...['--no-lock', '--no-prompt', `--allow-read=.,${join(ROOT, 'packages')}`, '--allow-write=.'],
-  ...['--allow-net', '--allow-env=WS_NO_BUFFER_UTIL'],
+  ...['--allow-net', '--allow-env=WS_NO_BUFFER_UTIL,UNDICI_*,JEST_WORKER_ID'],
 ];
 /** The command before the file. */
 const RUNTIMES: Record<string, readonly [string, ...string[]]> = {

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import { InterimResponses } from './interim-responses.ts';
-import { type buildConnector, Client, type Dispatcher, withReadableEnvironment } from './undici.ts';
+import { type buildConnector, Client, type Dispatcher } from './undici.ts';
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
@@ -34,7 +34,7 @@ export class BackendConnection extends Client {
       connect: (target, done) =>
         connect(target, (...result) => {
           if (result[1]) this.#watch(result[1]);
-          withReadableEnvironment(() => done(...result));
+          done(...result);
         }),
     });
     // After an upgrade, the socket lives on in a tunnel.

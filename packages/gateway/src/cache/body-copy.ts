@@ -155,7 +155,7 @@ export class BodyCopy {
     yield* start.splice(0);
     // Detach a slow caller from the download only if the body's size is known. A body of unknown
     // size may turn out too large to store, and a detached caller could then not read the rest.
-    for (let chunk = await this.#next(size !== undefined); chunk !== undefined; ) {
+    for (let chunk = await this.#next(size !== undefined); chunk !== undefined;) {
       if (this.#receivedBytes > space.maxLargeBytes) {
         this.#isSourceAtFault = true;
         throw new RangeError('the body is too large for the cache');

@@ -184,7 +184,7 @@ export class Preloader {
    * body thus takes one read, whose success shows that the push has not ended yet.
    */
   async *#chunksOf(from: string, { upload }: Load): AsyncGenerator<Uint8Array> {
-    for (let start = 0; ; ) {
+    for (let start = 0; ;) {
       const chunk = await this.#reads.request(
         from,
         { upload, start },
