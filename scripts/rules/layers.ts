@@ -20,15 +20,7 @@ import { importsOf } from './imports.ts';
 import { type Fault, fault, type Source } from './sources.ts';
 
 export type Layer =
-  | 'port'
-  | 'upper-port'
-  | 'value'
-  | 'driver'
-  | 'mechanism'
-  | 'database'
-  | 'kit'
-  | 'app'
-  | 'bundled';
+  'port' | 'upper-port' | 'value' | 'driver' | 'mechanism' | 'database' | 'kit' | 'app' | 'bundled';
 
 /** A package or an app, as its package.json and its turbo.json describe it. */
 export interface Member {

@@ -22,7 +22,7 @@ export function styleFaults(source: Source): Fault[] {
     ...matches(DEPRECATED, 'delete the old name, and put the upgrade step in a changeset'),
     ...matches(TRUTHY_CI, "the workflows set it to 'false'; compare it with 'true'"),
     ...(source.file.includes('/src/') && !source.file.endsWith('/either-signal.ts')
-      ? matches(SIGNAL_ANY, 'unsafe on Node 20; use eitherSignal')
+      ? matches(SIGNAL_ANY, 'it makes a new signal each time; use eitherSignal')
       : []),
     ...(PRODUCT.test(source.file)
       ? matches(PLANTED_BUG, 'the product has no switch for a test; plant the bug as a patch')

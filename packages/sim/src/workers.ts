@@ -27,8 +27,8 @@ import { EXPLORE } from './validators.ts';
 /** The options of {@link exploreInWorkers}. The result does not depend on the number of threads. */
 export interface WorkerOptions<Result> extends ExploreSettings<Result> {
   /**
-   * URL of a module that exports `scenario(seed, schedule)`. It must be JavaScript, because Node 20
-   * cannot load TypeScript in workers. Its results must be structured-cloneable.
+   * URL of a module that exports `scenario(seed, schedule)`. A worker thread imports it.
+   * Its results must be structured-cloneable.
    */
   readonly scenario: URL | string;
   /** Number of worker threads. @default one per core */

@@ -26,7 +26,7 @@ export class PagedContent {
   /** Copies the bytes available from `position` into `target`, and returns their count. */
   read(position: number, target: Uint8Array): number {
     const count = Math.max(0, Math.min(target.length, this.#size - position));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const { page, offset, length } = this.#piece(position + done, count - done);
       const bytes = this.#pages[page];
       if (bytes) target.set(bytes.subarray(offset, offset + length), done);
@@ -38,7 +38,7 @@ export class PagedContent {
 
   /** The written range must be within `size`. */
   write(position: number, data: Uint8Array): void {
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       const { page, offset, length } = this.#piece(position + done, data.length - done);
       const bytes = (this.#pages[page] ??= new Uint8Array(PAGE_BYTES));
       bytes.set(data.subarray(done, done + length), offset);

@@ -2,7 +2,7 @@
 import type { TypedStore } from '@ds/storage';
 import type { Probes } from './observe.ts';
 
-/** From Node 22 on, it has `take` and the other iterator helpers. */
+/** It has `take` and the other iterator helpers. */
 const ITERATOR_PROTOTYPE: object = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
 
 export async function probeTypedStore(probes: Probes, store: TypedStore<number>): Promise<void> {

@@ -54,7 +54,7 @@ export class Programs {
       platform: 'node',
       external: ['pg', 'bufferutil', 'utf-8-validate'],
       resolve: { conditionNames: ['@ds/source', 'node', 'default'] },
-      transform: { target: 'node20' },
+      transform: { target: 'node26' },
     });
     const names = { entryFileNames: '[name].mjs', chunkFileNames: '[name]-[hash].mjs' };
     await bundle.write({ dir: this.directory, ...names });

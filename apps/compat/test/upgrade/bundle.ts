@@ -78,7 +78,7 @@ export async function bundle(input: string, checkoutOrLink: string, file: string
     platform: 'node',
     external: ['bufferutil', 'utf-8-validate'],
     plugins: [{ name: 'checkout', resolveId }],
-    transform: { target: 'node20' },
+    transform: { target: 'node26' },
   });
   await build.write({ file, codeSplitting: false });
   await build.close();

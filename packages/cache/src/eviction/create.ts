@@ -8,14 +8,7 @@ import { Sieve } from './sieve.ts';
 
 /** An eviction policy. `'adaptive'` is W-TinyLFU with an adaptive window. */
 export type PolicyName =
-  | 'adaptive'
-  | 'lru'
-  | 'fifo'
-  | 'lfu'
-  | 'arc'
-  | 'sieve'
-  | 's3-fifo'
-  | 'random';
+  'adaptive' | 'lru' | 'fifo' | 'lfu' | 'arc' | 'sieve' | 's3-fifo' | 'random';
 
 const POLICIES: Readonly<Record<PolicyName, new <K>(context: PolicyContext) => Policy<K>>> = {
   adaptive: Adaptive,

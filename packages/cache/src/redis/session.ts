@@ -289,7 +289,7 @@ export class Session {
 
   /** Repeats a write that raced with a change of namespace, and so missed the live key. */
   async #inCurrentNamespace(write: () => Promise<unknown>): Promise<void> {
-    for (let used = ''; used !== this.#namespace.current; ) {
+    for (let used = ''; used !== this.#namespace.current;) {
       used = this.#namespace.current;
       await write();
       await this.#namespace.refresh();

@@ -55,7 +55,7 @@ export class SortedKeys {
     const start = reverse ? span.upper : span.lower;
     let [index, at] = this.#locate(start);
     if (reverse) at -= 1;
-    for (let chunk = chunks[index]; chunk !== undefined; ) {
+    for (let chunk = chunks[index]; chunk !== undefined;) {
       for (; at >= 0 && at < chunk.length; at += step) {
         const key = chunk[at]!;
         if (key < span.lower || (span.upper !== undefined && key >= span.upper)) return;

@@ -1,7 +1,6 @@
 /**
- * Combines two abort signals. Use this instead of `AbortSignal.any`, which on Node 20 lets an
- * `AbortSignal.timeout` source be garbage-collected before it fires, and leaks memory on a
- * long-lived source with every use.
+ * Combines two abort signals. Unlike `AbortSignal.any`, it returns one signal for each pair of sources,
+ * so a call that combines two long-lived ones allocates nothing.
  *
  * The combined signal references its sources strongly, and they reference it only weakly. Once it
  * is unreachable or aborted, its listeners are removed from the sources. As in the DOM standard, a

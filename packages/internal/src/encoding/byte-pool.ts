@@ -3,7 +3,7 @@
  * its own costs a small value more time in allocation and garbage collection than its processing.
  *
  * Detaching a pool would empty every value in it, including writes that are still queued. Pools are
- * therefore marked as untransferable. On older runtimes, such as Node 20, that mark stops only
+ * therefore marked as untransferable. On some runtimes other than Node, that mark stops only
  * `postMessage`, and a byte stream still detaches the buffer of a chunk. There, only
  * {@link privateBytes} uses the pool, and each value that can reach a user has its own buffer.
  *
@@ -15,12 +15,6 @@ import { builtinModule } from '../host.ts';
 interface Threads {
   markAsUntransferable(value: object): void;
 }
-
-/** The part of ES2024's `ArrayBuffer` that Node 20 lacks. */
-type ResizableBuffers = new (
-  length: number,
-  options: { maxByteLength: number },
-) => { transfer?(length: number): unknown };
 
 const MAX_POOLED_BYTES = 512;
 const POOL_BYTES = 8192;
@@ -79,7 +73,7 @@ export function newPool(bytes: number): ArrayBuffer {
  * that cannot be detached fails earlier, with a `TypeError` instead of a `RangeError`.
  */
 function probeProtection(): NonNullable<typeof protection> {
-  const probe = new (ArrayBuffer as ResizableBuffers)(0, { maxByteLength: 0 });
+  const probe = new ArrayBuffer(0, { maxByteLength: 0 });
   try {
     threads = builtinModule<Threads>('node:worker_threads');
     if (threads === undefined) return 'nothing';
@@ -89,7 +83,7 @@ function probeProtection(): NonNullable<typeof protection> {
     return 'nothing';
   }
   try {
-    probe.transfer?.(1);
+    probe.transfer(1);
   } catch (error) {
     if ((error as Error).name === 'TypeError') return 'detaching';
   }

@@ -53,7 +53,7 @@ export const nodeCodec: Codec = {
     const length = end - start;
     const { buffer, byteOffset } = bytes;
     const isSmall = length < MIN_VIEW_BYTES || length * MAX_RETAINED_FACTOR < buffer.byteLength;
-    // A small frame may lie in Node's pool, which a byte stream of Node 20 can detach.
+    // A small frame may lie in the runtime's pool, which a byte stream may be able to detach.
     if (isSmall || buffer.byteLength === Buffer.poolSize) return this.copy(bytes, start, end);
     return new Uint8Array(buffer, byteOffset + start, length);
   },

@@ -55,7 +55,6 @@ export class FileDecoder {
 
   write(bytes: Uint8Array): string {
     this.#head.push(...bytes.subarray(0, SIGNATURE_BYTES - this.#head.length));
-    // Also for a whole file: without `stream`, Node 20 decodes windows-1252 as Latin-1, without €.
     return this.#decode(bytes, { stream: true });
   }
 

@@ -51,7 +51,7 @@ export function checkChunk(
   const total = Number(chunk.meta_data?.num_values);
   if (total > maxValues) throw new ParquetError('too-large', `has ${total} values in a row group`);
   const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
-  for (let left = total; left !== 0; ) {
+  for (let left = total; left !== 0;) {
     const page = `the page at byte ${start + reader.offset}`;
     const size = (value: unknown, most: number): number => {
       if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= most) {

@@ -9,12 +9,7 @@
  * - `'missing-peer'`: an optional peer dependency is not installed.
  */
 export type ParquetProblem =
-  | 'damaged'
-  | 'unsupported'
-  | 'inexact'
-  | 'not-text'
-  | 'too-large'
-  | 'missing-peer';
+  'damaged' | 'unsupported' | 'inexact' | 'not-text' | 'too-large' | 'missing-peer';
 
 export class ParquetError extends Error {
   override readonly name = 'ParquetError';

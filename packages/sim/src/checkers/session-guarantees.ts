@@ -36,10 +36,7 @@ export interface SessionOutput {
 
 /** One of the four session guarantees of Terry et al. (1994). */
 export type SessionGuarantee =
-  | 'read-your-writes'
-  | 'monotonic-reads'
-  | 'monotonic-writes'
-  | 'writes-follow-reads';
+  'read-your-writes' | 'monotonic-reads' | 'monotonic-writes' | 'writes-follow-reads';
 
 /** A broken guarantee that {@link checkSessionGuarantees} found. */
 export interface SessionViolation {

@@ -227,7 +227,7 @@ function grow(bytes: Bytes, size: number, freed: FreedSpace | undefined): void {
 }
 
 function writeSomeSectors(bytes: Bytes, position: number, data: Uint8Array, random: Random): void {
-  for (let start = 0; start < data.length; ) {
+  for (let start = 0; start < data.length;) {
     const end = Math.min(data.length, start + SECTOR_BYTES - ((position + start) % SECTOR_BYTES));
     if (random() < 0.5) bytes.write(position + start, data.subarray(start, end));
     start = end;

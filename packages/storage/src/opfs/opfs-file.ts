@@ -62,7 +62,7 @@ export class OpfsFile implements DeviceFile {
   read(at: number, target: Uint8Array): number {
     // A failed read does not throw: it returns a short count, or 0. Recovery would take that for
     // the end of a log, and discard the durable records after it.
-    for (let done = 0; ; ) {
+    for (let done = 0; ;) {
       const rest = done === 0 ? target : target.subarray(done);
       const count = this.#call((handle) => handle.read(rest, { at: at + done }));
       done += count;
@@ -75,7 +75,7 @@ export class OpfsFile implements DeviceFile {
 
   write(at: number, data: Uint8Array): void {
     if (at + data.length > this.#openedBytes) this.#openedBytes = -1;
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       const rest = done === 0 ? data : data.subarray(done);
       done += this.#call((handle) => {
         const count = handle.write(rest, { at: at + done });

@@ -13,7 +13,7 @@ const BUNDLE_ADVICE =
   "The thread's program is a file of @ds/cluster, so a bundle must keep that package external";
 
 /**
- * The default of Node 20. With Node 24's, four times as much, the buffers of socket reads pile up
+ * With Node's larger default, the buffers of socket reads pile up
  * between two minor collections until they start a full one (docs/event-loop.md).
  */
 const YOUNG_GENERATION_MB = 48;

@@ -7,8 +7,7 @@
  * the callback is in the request's async stack trace; any other request waits its turn, and a long
  * wait raises an alert.
  *
- * Cost: O(nesting depth) per acquisition. Before Node 24, every promise in the process also
- * takes about 0.25 us longer from the first lock on.
+ * Cost: O(nesting depth) per acquisition.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Clock, sleep, type Timer } from '@ds/clock';

@@ -139,7 +139,7 @@ export class ReadServer {
       timeout[Symbol.dispose]();
     }
     const changes: Uint8Array[] = [];
-    for (let room = maxBytes; ; ) {
+    for (let room = maxBytes; ;) {
       const change = cursor.overflow ?? encoded(cursor.watcher.next());
       cursor.overflow = undefined;
       if (change === undefined) break;

@@ -44,9 +44,7 @@ export interface WireError {
 
 /** A response is a series of these, one per line. The last one is a result or an error. */
 export type Line =
-  | { readonly item: unknown }
-  | { readonly result: unknown }
-  | { readonly error: WireError };
+  { readonly item: unknown } | { readonly result: unknown } | { readonly error: WireError };
 
 export function wireError(error: unknown): WireError {
   const { code, remoteCode, message: text = error } = Object(error) as Record<string, unknown>;

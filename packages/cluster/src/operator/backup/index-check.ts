@@ -92,7 +92,7 @@ export class IndexCheck {
   /** Whether several entries have the hash, expired or not. A binary search finds the first. */
   #isContested(hash: number): boolean {
     let low = 0;
-    for (let high = this.#count; low < high; ) {
+    for (let high = this.#count; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.#hashes[middle]! < hash) low = middle + 1;
       else high = middle;

@@ -215,7 +215,7 @@ export function cutOf(
     },
     async *pages() {
       for (const reader of readers) {
-        for (let gt: Uint8Array | undefined, more = true; more; ) {
+        for (let gt: Uint8Array | undefined, more = true; more;) {
           const page: Page = await reader.range({ gt });
           gt = page.entries.at(-1)?.key;
           more = page.more;

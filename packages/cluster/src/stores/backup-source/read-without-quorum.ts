@@ -38,7 +38,7 @@ export async function staleCut(
 
   async function* pages(): AsyncGenerator<Entry[]> {
     for (const reader of readers) {
-      for (let gt: Uint8Array | undefined, more = true; more; ) {
+      for (let gt: Uint8Array | undefined, more = true; more;) {
         const page = await reader.range({ gt });
         gt = page.entries.at(-1)?.key;
         more = page.more;

@@ -245,7 +245,7 @@ async function readPage(
   first: Request & { type: 'read' },
 ): Promise<Page> {
   let page: Uint8Array | undefined;
-  for (let offset = 0, attempt = 1; ; ) {
+  for (let offset = 0, attempt = 1; ;) {
     let response: Response;
     try {
       response = await ask({ ...first, offset });

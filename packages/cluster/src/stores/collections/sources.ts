@@ -71,7 +71,7 @@ async function queryWithAnyLimit(
   }
   if (!Number.isSafeInteger(limit) || limit <= MAX_PAGE_ROWS) return page(index, query, options);
   const entries: Row[] = [];
-  for (let rest = { ...query }; ; ) {
+  for (let rest = { ...query }; ;) {
     const wanted = Math.min(limit - entries.length, MAX_PAGE_ROWS);
     const { entries: found, cursor } = await page(index, { ...rest, limit: wanted }, options);
     entries.push(...found);

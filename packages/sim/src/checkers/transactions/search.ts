@@ -50,7 +50,7 @@ export class VersionOrderSearch {
 
   run(keys: readonly Chain[][]): boolean | 'unknown' {
     const position = this.#position;
-    for (let settled = false; !settled; ) {
+    for (let settled = false; !settled;) {
       settled = true;
       for (const chains of keys) {
         chains.sort((a, b) => position[a.firstCommit]! - position[b.firstCommit]!);

@@ -111,7 +111,7 @@ export class Visibility {
         if (history[id]!.outcome === 'committed') previous = id;
       }
     }
-    for (let edges = -1; edges < this.#graph.from.length; ) {
+    for (let edges = -1; edges < this.#graph.from.length;) {
       edges = this.#graph.from.length;
       const { position, acyclic } = this.#graph.sort(preferred);
       if (!acyclic) return cycleFinding(this.#graph.shortestCycle(position));
