@@ -28,7 +28,7 @@ for (const entry of ['index', ...entries]) write(`src/${entry}.ts`, 'export {};\
 write('test/unit/validation.test.ts', validationTest());
 write('README.md', readme());
 console.log(
-  `Created packages/${name}. Next: run \`npx pnpm@10 install\`, write its README, and run \`npm run reference\`.`,
+  `Created packages/${name}. Next: run \`npx pnpm@12 install\`, write its README, and run \`npm run reference\`.`,
 );
 
 function manifest() {

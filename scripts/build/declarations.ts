@@ -21,7 +21,7 @@ export async function writeDeclarations(
     input: [...sources],
     external: (id) => !id.startsWith('.') && !isAbsolute(id) && !isInlined(id),
     resolve: { conditionNames: ['@ds/source'] },
-    plugins: dts({ oxc: true, emitDtsOnly: true, tsconfig: false }),
+    plugins: dts({ generator: 'oxc', dtsOnly: true, tsconfig: false }),
   });
   const { output } = await bundle.generate({ format: 'es' });
   await bundle.close();

@@ -164,7 +164,7 @@ function withSortedImports(code) {
 }
 
 async function writeDeclarations(input) {
-  const plugins = [dts({ oxc: true, emitDtsOnly: true, tsconfig: false }), workspaceSources()];
+  const plugins = [dts({ generator: 'oxc', dtsOnly: true, tsconfig: false }), workspaceSources()];
   for (const chunk of await generate({ input, plugins }, { format: 'es' })) {
     // Projects with an older `lib` setting lack these names.
     const usesDisposal = /\b(Async)?Disposable\b|\bSymbol\.(asyncD|d)ispose\b/.test(chunk.code);

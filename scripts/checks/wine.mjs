@@ -76,7 +76,7 @@ function prepareWindows() {
     execFileSync(program, args, { cwd: HOME, env: ENVIRONMENT, stdio: 'inherit' });
   run('wine', 'winecfg', '/v', 'win10');
   const from = ['--platform', 'win-64', '--override-channels', '-c', 'conda-forge', '--no-deps'];
-  run('micromamba', 'create', '-y', '-q', '-p', join(DRIVE, 'nodejs'), ...from, 'nodejs=20');
+  run('micromamba', 'create', '-y', '-q', '-p', join(DRIVE, 'nodejs'), ...from, 'nodejs=26');
 
   // Programs in Go and Rust (esbuild, turbo) need this function, which Wine 8.0 lacks. The library
   // has no code: it forwards to the older name of the same generator.

@@ -17,7 +17,7 @@ const NO_NPM = {
 const LOCKFILE_DIFFERS = {
   sign: /ERR_PNPM_OUTDATED_LOCKFILE|ERR_PNPM_LOCKFILE/,
   sentence:
-    'pnpm-lock.yaml does not match a package.json: run `npx pnpm@10 install`, commit the result.',
+    'pnpm-lock.yaml does not match a package.json: run `npx pnpm@12 install`, commit the result.',
 };
 const NOT_ALLOWED = {
   sign: /EACCES|EPERM|EROFS/,

@@ -31,5 +31,4 @@ export interface SearchAnswers {
 }
 
 export type Reply<Path extends keyof SearchAnswers> =
-  | (SearchAnswers[Path] & { readonly ms: number })
-  | { readonly error: string };
+  (SearchAnswers[Path] & { readonly ms: number }) | { readonly error: string };

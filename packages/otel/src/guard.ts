@@ -16,13 +16,7 @@ import { diag } from '@opentelemetry/api';
  * - `'logger'`: the `diag` logger
  */
 export type FailureSource =
-  | 'tracing'
-  | 'propagation'
-  | 'metrics'
-  | 'export'
-  | 'status'
-  | 'message'
-  | 'logger';
+  'tracing' | 'propagation' | 'metrics' | 'export' | 'status' | 'message' | 'logger';
 
 /** The result of {@link Telemetry.status}. */
 export interface TelemetryStatus {
@@ -70,8 +64,7 @@ export class Guard {
   warnMissing(part: string, consequence: string): void {
     if (this.#missing.has(part)) return;
     this.#missing.add(part);
-    const remedy = 'call NodeTracerProvider.register()';
-    this.log('warn', `no ${part} is registered, so ${consequence}; ${remedy}`);
+    this.log('warn', `no ${part} is registered, so ${consequence}; register one with the API`);
   }
 
   log(level: 'error' | 'warn', message: string, ...details: unknown[]): void {

@@ -105,7 +105,7 @@ export interface Telemetry extends Disposable {
    *
    * @example
    * ```ts
-   * const processor = new BatchSpanProcessor(telemetry.guardExporter(new ConsoleSpanExporter()));
+   * const processor = new BatchSpanProcessor({ exporter: telemetry.guardExporter(new ConsoleSpanExporter()) });
    * ```
    */
   guardExporter<E extends Exporter>(exporter: E): E;

@@ -19,7 +19,14 @@ import { outputEncoder } from './batch/formats/output.ts';
 import { localFiles } from './batch/node/files.ts';
 import { loadJob } from './batch/node/job-file.ts';
 import { FileScratch } from './batch/node/scratch-file.ts';
-import { COLLECT_FIELDS, checkOutput, OUTPUT_FIELDS, runDataset, specOf } from './batch/run.ts';
+import {
+  COLLECT_FIELDS,
+  type CollectOptions,
+  checkOutput,
+  OUTPUT_FIELDS,
+  runDataset,
+  specOf,
+} from './batch/run.ts';
 import { describeJob, linesUntilEnd, pipeStage } from './batch/spark-pipe.ts';
 
 const DESCRIPTION = `Runs the dataset that the module <job> exports.
@@ -115,7 +122,10 @@ async function main(command: string, job: string): Promise<void> {
   try {
     if (command === 'run') await run({ ...options, ...outputOptions() });
     else if (command === 'plan') {
-      const spec = await specOf(loaded, checkOptions('ds-batch', options, COLLECT_FIELDS));
+      const spec = await specOf(
+        loaded,
+        checkOptions<CollectOptions>('ds-batch', options, COLLECT_FIELDS),
+      );
       if (values.output !== undefined) {
         await outputEncoder(values.output, outputOptions());
         await checkOutput(values.output, options);

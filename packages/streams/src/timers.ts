@@ -115,7 +115,7 @@ export class Timers {
     this.size = 0;
     timers.sort(compare);
     const next = this.#pageCount;
-    for (let at = 0; at < timers.length; ) {
+    for (let at = 0; at < timers.length;) {
       const page: TimerPage = [];
       let length = 0;
       while (at < timers.length && page.length < PAGE_TIMERS && length < PAGE_LENGTH) {

@@ -44,7 +44,7 @@ export async function recordReport(release: string, checkout: string): Promise<v
       entries[specifier] = `${folder}/${entry}.d.ts`;
     }
     if (found.commands.length > 0) commands[name] = found.commands;
-    const plugins = dts({ oxc: true, emitDtsOnly: true, tsconfig: false });
+    const plugins = dts({ generator: 'oxc', dtsOnly: true, tsconfig: false });
     const bundle = await rolldown({ input, cwd: found.directory, external: /^[^./]/, plugins });
     const { output } = await bundle.generate({ format: 'es' });
     await bundle.close();

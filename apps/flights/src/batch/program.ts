@@ -114,5 +114,5 @@ if (orders.role === 'worker') {
   const report = await (orders.role === 'run'
     ? measure(() => runDataset(orders.options))
     : count(orders.engine));
-  process.send!(report, undefined, {}, () => process.disconnect());
+  process.send!(report, undefined, {}, () => process.disconnect!());
 }

@@ -30,7 +30,7 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
     // Some of these tests give a value 100 ms to be stored and read, which a busy machine may exceed.
     describe("'s own suite, without iteration", { retry: 5 }, () => {
       for (const suite of [keyvApiTests, keyvValueTests, keyvNamespaceTest]) {
-        suite(vitest, Keyv, () => new KeyvStore(open()));
+        suite(vitest as never, Keyv, () => new KeyvStore(open()));
       }
     });
 

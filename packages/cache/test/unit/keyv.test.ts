@@ -9,7 +9,8 @@ import { SharedMap } from './shared-map.ts';
 const cache = new Cache<string, unknown>({ maxEntries: 100 });
 
 vitest.describe('a cache behind Keyv', () => {
-  suite(vitest, Keyv, () => new entry.KeyvStore(cache));
+  // The suite's types name exports of an earlier vitest, which it does not use.
+  suite(vitest as never, Keyv, () => new entry.KeyvStore(cache));
 
   vitest.it('gives each caller an object of its own', async () => {
     const keyv = new Keyv({ store: new entry.KeyvStore(cache) });

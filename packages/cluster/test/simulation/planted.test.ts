@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 // @boundaries-ignore how test processes are set up is decided once, at the root
 import { huntBug, PLANTS } from '../planted.ts';
 

@@ -47,7 +47,7 @@ function writeDots(writer: ByteWriter, dots: Dots, write?: (index: number) => vo
 
 function readDots(reader: ByteReader, read?: () => void): Dots {
   const dots: Dots = [];
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const head = reader.atMost(2 * MAX_COUNTER + 1, 'a counter');
     if (head === 0 && dots.length === 0) break;
     more = head % 2 === 1;

@@ -22,7 +22,7 @@ function only<Element extends Key>(element: Element): Set<Element> {
   return new Set([storedKey(element)]);
 }
 
-function write(writer: ByteWriter, set: ReadonlySet<Key>): void {
+function write<Element extends Key>(writer: ByteWriter, set: ReadonlySet<Element>): void {
   writer.integer(set.size);
   for (const element of [...set].sort(compareKeys)) writeKey(writer, element);
 }

@@ -17,7 +17,7 @@ export interface CharacterPlace {
 export function charactersAt(history: History, position: number, count: number): CharacterRun[] {
   const { tree } = history.identities();
   const runs: CharacterRun[] = [];
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     tree.seekNewest(position + done);
     const name = eventIdOf(history, tree.idHere());
     const length = Math.min(count - done, tree.lengthHere - tree.offset, name.count);

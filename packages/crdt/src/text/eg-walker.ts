@@ -214,7 +214,7 @@ export class Tracker {
   ): void {
     for (const delta of [1, -1]) {
       this.#some(ranges, delta === sign, (start, end) => {
-        for (let event = start; event < end; ) {
+        for (let event = start; event < end;) {
           event += this.#changeEvents(event, end - event, delta, isNew, changes);
         }
         return false;
@@ -264,7 +264,7 @@ export class Tracker {
     note: (id: number, taken: number) => void,
   ): void {
     const { tree } = this;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       tree.seekAt(from);
       const taken = tree.isolate(count - done);
       note(tree.idHere(), taken);
@@ -276,7 +276,7 @@ export class Tracker {
 
   /** Advances (`delta` 1) or retreats (-1) a range of events in the current version. */
   #change({ start, end }: EventRange, delta: number): void {
-    for (let event = start; event < end; ) {
+    for (let event = start; event < end;) {
       if (!this.tree.isOther(event) || this.#deleted.has(event)) {
         event += this.#changeEvents(event, end - event, delta);
       } else {
@@ -310,7 +310,7 @@ export class Tracker {
     for (let at = 0; at < deleted.length; at += 2) {
       const first = deleted[at] as number;
       const count = deleted[at + 1] as number;
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         done += this.#changeSpan(first + done, count - done, delta, isNew, changes);
       }
     }
@@ -336,7 +336,7 @@ export class Tracker {
       while (count < least && tree.deletedBy(event + count) === id - count) count += 1;
       first = id - count + 1;
     }
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       done += this.#changeSpan(first + done, count - done, delta, isNew, changes);
     }
     return count;

@@ -231,7 +231,7 @@ export class EventGraph {
    */
   rangesOf(replica: number, sequence: number, count: number): EventRange[] {
     const ranges: EventRange[] = [];
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const start = this.eventOf(replica, sequence + done);
       if (start === BEGINNING) return [];
       const end = start + Math.min(count - done, this.contiguous(start));

@@ -120,7 +120,7 @@ export class BitReader {
   /** Reads a number of `count` bits, at most 31. */
   bits(count: number): number {
     let value = 0;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const taken = Math.min(MAX_BITS, count - done);
       if (this.#bits < taken) this.#fill();
       value += (this.#buffer & ((1 << taken) - 1)) << done;

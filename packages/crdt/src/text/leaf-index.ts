@@ -21,7 +21,7 @@ export class LeafIndex {
 
   /** Sets the entries in [`from`, `to`) to `value`. */
   fill(value: number, from: number, to: number): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const start = at & (PAGE - 1);
       const end = Math.min(PAGE, start + to - at);
       // A short text has only the leaf 0, and so needs no page.

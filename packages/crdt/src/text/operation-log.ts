@@ -300,7 +300,7 @@ export class Content {
 
   slice(from: number, to: number): string {
     let text = '';
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const chunk = Math.floor(at / CHUNK);
       const start = at - chunk * CHUNK;
       const end = Math.min(CHUNK, start + to - at);

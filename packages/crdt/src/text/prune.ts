@@ -108,7 +108,7 @@ function replicasAt({ graph, log, base }: History, cut: number): PrunedReplica[]
 function restOf({ graph, log, rope }: History, cut: number, base: BaseSnapshot): History {
   const rest = new History(rope, base);
   const first = cut + 1;
-  for (let event = first; event < graph.length; ) {
+  for (let event = first; event < graph.length;) {
     const parents = graph.parents(event).filter((parent) => parent > cut);
     const count = graph.contiguous(event);
     rest.graph.append(

@@ -146,7 +146,7 @@ function firstDifference(history: History, segment: Segment): number | undefined
   const start = offset + expectedAt(kind, endBefore(history, segment), sequence);
   const step = kind === INSERT ? 1 : -1;
   const known = Math.min(eventsOf(kind, count), graph.count(replica) - sequence);
-  for (let done = 0; done < known; ) {
+  for (let done = 0; done < known;) {
     const event = graph.eventOf(replica, sequence + done);
     const cursor = log.cursor(event);
     // A run of the log may continue with another author's typing, so stop at the graph's run.

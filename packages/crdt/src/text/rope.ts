@@ -67,7 +67,7 @@ export class Rope {
       return;
     }
     let at = position;
-    for (let from = 0; from < text.length; ) {
+    for (let from = 0; from < text.length;) {
       this.#seek(at);
       this.#open(at);
       let room = CAPACITY - this.#size(this.#leaf);

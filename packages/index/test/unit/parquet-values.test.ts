@@ -189,7 +189,7 @@ function inTwoParts(compress: (part: Uint8Array) => Uint8Array) {
 /** Replaces the one occurrence of some bytes, given in hexadecimal. */
 function patched(file: Buffer, from: string, to: string): Buffer {
   const at = file.indexOf(from, 0, 'hex');
-  expect([at >= 0, file.lastIndexOf(from, undefined, 'hex')]).toEqual([true, at]);
+  expect([at >= 0, file.lastIndexOf(from, file.length, 'hex')]).toEqual([true, at]);
   file.write(to, at, 'hex');
   return file;
 }

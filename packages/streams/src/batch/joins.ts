@@ -34,7 +34,7 @@ async function emitPairs(
   rights: readonly unknown[],
   out: Downstream,
 ): Promise<void> {
-  for (let at = 0; at < lefts.length; ) {
+  for (let at = 0; at < lefts.length;) {
     at = pairUntilFull(lefts, at, rights, out);
     if (out.needsDrain()) await out.drain();
   }

@@ -34,7 +34,7 @@ function flatten(page: readonly Group[]): unknown[] {
 export function decodePage(line: string): Group[] {
   const items = JSON.parse(line) as unknown[];
   const page: Group[] = [];
-  for (let at = 0; at < items.length; ) {
+  for (let at = 0; at < items.length;) {
     const head = items[at++] as number | Group;
     if (typeof head !== 'number') page.push(head);
     else {

@@ -70,7 +70,7 @@ export class SegmentWriter {
 
   /** Appends well-formed text to the current segment. */
   write(text: string): void {
-    for (let rest = text; ; ) {
+    for (let rest = text; ;) {
       const { read, written } = this.#encoder.encodeInto(rest, this.#block.subarray(this.#length));
       this.#length += written;
       if (read === rest.length) return;
@@ -106,7 +106,7 @@ export class SegmentWriter {
 
 export async function* readSegment(segment: Segment, read: ReadBlocks): AsyncGenerator<Uint8Array> {
   const end = segment.first + segment.count;
-  for (let first = segment.first; first < end; ) {
+  for (let first = segment.first; first < end;) {
     const count = Math.min(BLOCKS_PER_READ, end - first);
     const blocks = await read({ ...segment, first, count });
     if (blocks.length === 0 || blocks.length > count || !blocks.every(isIntact)) {

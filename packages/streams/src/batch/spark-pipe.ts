@@ -161,7 +161,7 @@ class LineReader {
   }
 
   async *groups(count: number): Pages {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const lines = await this.take(left);
       if (lines.length === 0) return;
       left -= lines.length;

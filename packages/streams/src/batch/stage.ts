@@ -164,7 +164,7 @@ function valuesOf(page: readonly Group[]): unknown[] {
 }
 
 async function emitAll(rows: readonly unknown[], out: Downstream): Promise<void> {
-  for (let at = emitUntilFull(rows, 0, out); at < rows.length || out.needsDrain(); ) {
+  for (let at = emitUntilFull(rows, 0, out); at < rows.length || out.needsDrain();) {
     await out.drain();
     at = emitUntilFull(rows, at, out);
   }

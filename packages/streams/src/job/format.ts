@@ -139,7 +139,7 @@ export const byteLength = (text: string): number =>
 /** Packs JSON texts into records that each hold a JSON array. A larger text gets its own record. */
 export function pack(type: string, texts: readonly string[], maxBytes: number): NewRecord[] {
   const records: NewRecord[] = [];
-  for (let end = 0; end < texts.length; ) {
+  for (let end = 0; end < texts.length;) {
     const start = end;
     for (let bytes = 1; end < texts.length; end += 1) {
       bytes += byteLength(texts[end]!) + 1;

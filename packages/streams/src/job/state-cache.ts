@@ -111,7 +111,7 @@ export class StateCache {
   /** Yields all stored values, without holding an iterator between pages. */
   *pages(): Iterable<string[]> {
     const prefix = toBytes(`${this.#prefix}[`);
-    for (let gt: Uint8Array | undefined; ; ) {
+    for (let gt: Uint8Array | undefined; ;) {
       const entries = [...this.#store.range({ prefix, gt, limit: PAGE_ENTRIES })];
       if (entries.length === 0) return;
       gt = entries.at(-1)!.key;

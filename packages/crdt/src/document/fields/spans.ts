@@ -73,7 +73,7 @@ function firstUndecided(skips: Map<number, number>, at: number): number {
   let end = at;
   while (skips.has(end)) end = skips.get(end) as number;
   // Path compression.
-  for (let each = at; each !== end; ) {
+  for (let each = at; each !== end;) {
     const after = skips.get(each) as number;
     skips.set(each, end);
     each = after;

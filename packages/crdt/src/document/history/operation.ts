@@ -179,7 +179,7 @@ export class OperationWriter {
     const graph = this.#graph;
     const runs: EventRange[] = [];
     for (const { start, end } of ranges) {
-      for (let event = start; event < end; ) {
+      for (let event = start; event < end;) {
         const next = Math.min(end, event + graph.contiguous(event));
         runs.push({ start: event, end: next });
         event = next;

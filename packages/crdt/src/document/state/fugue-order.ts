@@ -90,7 +90,7 @@ export class Elements {
     const ranges: EventRange[] = [];
     tree.seekId(head);
     const from = tree.newestBefore() + 1 + index;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       tree.seekNewest(from + done);
       const start = tree.idHere();
       const end = start + Math.min(count - done, tree.lengthHere - tree.offset);
@@ -128,7 +128,7 @@ export class Elements {
   /** Adds `by` to the deletion count of `count` elements of `list` from `element` on. */
   hide(list: Container, element: number, count: number, by: number): void {
     const tree = this.#tree;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       tree.seekId(element + done);
       const taken = tree.isolate(count - done);
       const before = tree.hiddenHere;
@@ -159,7 +159,7 @@ export class Elements {
     const tree = this.#tree;
     tree.seekId(head);
     if (tree.offset + 1 < tree.lengthHere) return;
-    for (let hidden = 0; tree.nextSpan(); ) {
+    for (let hidden = 0; tree.nextSpan();) {
       hidden = tree.visibleHere ? 0 : hidden + 1;
       // Skip a long run of tombstones. Heads are visible, so the search stops at the next field.
       if (hidden > MAX_SCANNED_TOMBSTONES) tree.seekNewest(tree.newestBefore());

@@ -158,7 +158,7 @@ export class State {
   textOf(text: Container, ranges?: readonly EventRange[]): string {
     let result = '';
     const append = (element: number, count: number): void => {
-      for (let event = element; event < element + count; ) {
+      for (let event = element; event < element + count;) {
         const run = this.#referentOf(event) as Characters;
         const from = event - run.event;
         const part = run.text.slice(from, from + element + count - event);
@@ -410,7 +410,7 @@ export class State {
 
   /** Adds `by` to the deletion count of the characters in a range of events. */
   #hideCharacters({ start, end }: EventRange, by: number): void {
-    for (let event = start; event < end; ) {
+    for (let event = start; event < end;) {
       const index = this.#events.lastAtMost(event);
       const referent = this.#referents[index];
       const next = index + 1 < this.#events.length ? this.#events.at(index + 1) : end;

@@ -120,7 +120,7 @@ export function applyMoves(
   if (slotIds.size === 0) return { shown: stored, voidSlots: new Set() };
 
   const ids = [...slotIds.values()];
-  for (let valid = new Set<unknown>(ids); ; ) {
+  for (let valid = new Set<unknown>(ids); ;) {
     const { shown, reached } = fillSlots(stored, slotIds, valid);
     if (reached.size === valid.size) {
       return { shown, voidSlots: new Set(ids.filter((id) => !reached.has(id))) };

@@ -60,7 +60,7 @@ async function* decodeFrame(magic: Buffer, input: Input): Bytes {
   let decodedBytes = 0;
   const output: Uint8Array[] = [];
   const decoder = new Decompress((block) => void output.push(block));
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = await input.take(3);
     const bits = header.readUIntLE(0, 3);
     isLast = (bits & 1) === 1;

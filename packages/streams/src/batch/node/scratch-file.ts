@@ -24,7 +24,7 @@ export class FileScratch implements Scratch {
       const index = file.blocks.get(attempt) ?? [];
       file.blocks.set(attempt, index);
       for (const [at, block] of blocks.entries()) {
-        for (let done = 0; done < block.length; ) {
+        for (let done = 0; done < block.length;) {
           done += writeSync(file.descriptor, block, done, block.length - done, file.size + done);
         }
         index[2 * (first + at)] = file.size;
