@@ -29,26 +29,13 @@ jobs:
     timeout-minutes: 20
     strategy:
       matrix:
-        node: ["20.19", "24", "latest"]
+        node: ["26", "latest"]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
-
-  # HTTP/2 and sockets behave differently between releases of Node, and the full suite runs on 20.
-  gateway:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-node@v6
-        with:
-          node-version: latest
-      - run: npm test -- gateway
-      # The full suite has the tests that need nginx and Chromium.
-      - run: npx vitest run packages/gateway --exclude '**/nginx.slow.test.ts'
 
   # A newcomer's first commands, and the tests of the code that differs between systems.
   systems:
@@ -66,7 +53,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
           package-manager-cache: false
       - run: npm run demo -- --headless
       - run: npm run pack -- cluster
@@ -82,7 +69,7 @@ jobs:
     timeout-minutes: 180
     # .ci/run installs Debian's servers and browser, as root.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The tests of locks and of network faults create namespaces.
       options: --init --privileged
     steps:

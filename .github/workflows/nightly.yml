@@ -28,7 +28,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq valgrind
       - run: npm run compare
 
@@ -40,7 +40,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq postgresql redis-server
       - run: npm run build -- --filter=@ds/bench
       - run: node apps/bench/dist/promoted-bytes/main.js

@@ -31,7 +31,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           # Trusted publishing needs npm 11.5.1 or later.
-          node-version: "24"
+          node-version: "26"
           package-manager-cache: false
       - run: npx --yes "$(node -p "require('./package.json').packageManager")" install --frozen-lockfile
       # v2 needs Changesets 3.
