@@ -1,6 +1,6 @@
 /**
- * pg-boss with a loop of `fetch` and `complete`. Its `work` polls at most twice per second, which
- * would limit batches of 64 to 128 jobs per second.
+ * pg-boss with a loop of `fetch` and `complete`. Its `work` polls at most twice per second. Even
+ * with `burstWhenBatchFull`, it would wait that long after each batch that is not full.
  */
 import { setTimeout } from 'node:timers/promises';
 import { peer, peerVersion } from '../contender.ts';
@@ -12,7 +12,7 @@ interface Boss {
   start(): Promise<unknown>;
   createQueue(name: string): Promise<void>;
   send(name: string, data: object): Promise<unknown>;
-  insert(jobs: readonly object[]): Promise<unknown>;
+  insert(name: string, jobs: readonly object[]): Promise<unknown>;
   fetch(name: string, options: object): Promise<readonly { readonly id: string }[]>;
   complete(name: string, ids: readonly string[]): Promise<{ readonly affected: number }>;
   stop(options: object): Promise<void>;
@@ -23,7 +23,7 @@ const about = { name: 'pg-boss', version: peerVersion('pg-boss'), configuration:
 
 if (!isSelected(ON_POSTGRES)) await measure(about, {});
 else {
-  const { default: PgBoss } = await peer<{ default: new (options: object) => Boss }>('pg-boss');
+  const { PgBoss } = await peer<{ PgBoss: new (options: object) => Boss }>('pg-boss');
   await withDatabase('pgboss', async ({ connection, version }) => {
     // The worker has its own pool, so that a fetch does not wait behind 64 inserts.
     const [producer, consumer] = [new PgBoss({ ...connection }), new PgBoss({ ...connection })];
@@ -34,7 +34,7 @@ else {
     let worker: Promise<void> | undefined;
     const work = async (handler: () => Promise<void>): Promise<void> => {
       while (!isStopped) {
-        const jobs = await consumer.fetch(name, { batchSize: IN_FLIGHT, priority: false });
+        const jobs = await consumer.fetch(name, { batchSize: IN_FLIGHT });
         await Promise.all(jobs.map(handler));
         const ids = jobs.map(({ id }) => id);
         if (ids.length === 0) await setTimeout(1);
@@ -46,7 +46,11 @@ else {
       { ...about, configuration: `PostgreSQL ${version}, fetch and complete in batches of 64` },
       measurements(ON_POSTGRES, {
         add: (data) => producer.send(name, data),
-        addMany: (all) => producer.insert(all.map((data) => ({ name, data }))),
+        addMany: (all) =>
+          producer.insert(
+            name,
+            all.map((data) => ({ data })),
+          ),
         work(handler) {
           worker = work(handler);
         },

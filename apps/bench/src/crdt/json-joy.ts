@@ -10,7 +10,7 @@ interface Str {
 
 interface JsonModel {
   readonly api: {
-    root(value: object): void;
+    set(value: object): void;
     str(path: readonly string[]): Str;
     flush(): { toBinary(): Uint8Array };
   };
@@ -31,7 +31,7 @@ const { Model, Patch } = await peer<{
 
 /** All begin with the same empty string. */
 const first = Model.create(undefined, 123_456_789);
-first.api.root({ text: '' });
+first.api.set({ text: '' });
 first.api.flush();
 const start = first.toBinary();
 

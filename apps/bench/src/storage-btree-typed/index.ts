@@ -1,4 +1,4 @@
-/** Ordinary objects in the B+tree, LMDB, LevelDB, SQLite and RocksDB, which needs Node 22.18. */
+/** Ordinary objects in the B+tree, LMDB, LevelDB, SQLite and RocksDB. */
 import type { Bench } from '../bench.ts';
 import { ENCODING, measures, SETTINGS } from './workload.ts';
 

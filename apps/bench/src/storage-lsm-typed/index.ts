@@ -1,4 +1,4 @@
-/** Ordinary objects in the LSM tree, LevelDB, LMDB, SQLite and RocksDB, which needs Node 22.18. */
+/** Ordinary objects in the LSM tree, LevelDB, LMDB, SQLite and RocksDB. */
 import type { Bench } from '../bench.ts';
 import { measures, SETTINGS } from '../storage-btree-typed/workload.ts';
 

@@ -15,7 +15,7 @@ interface Client {
   release(): void;
 }
 
-const { default: PgBoss } = await peer<{ default: new (options: object) => Boss }>('pg-boss');
+const { PgBoss } = await peer<{ PgBoss: new (options: object) => Boss }>('pg-boss');
 await withDatabase('pgboss', async ({ connection, pool, version }) => {
   const boss = new PgBoss({ ...connection });
   await boss.start();
