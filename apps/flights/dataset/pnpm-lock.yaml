@@ -15,8 +15,8 @@ importers:
         specifier: 0.1.1
         version: 0.1.1
       hyparquet:
-        specifier: 1.35.0
-        version: 1.35.0
+        specifier: 1.35.6
+        version: 1.35.6
       topojson-client:
         specifier: 3.1.0
         version: 3.1.0
@@ -41,8 +41,8 @@ packages:
   fzstd@0.1.1:
     resolution: {integrity: sha512-dkuVSOKKwh3eas5VkJy1AW1vFpet8TA/fGmVA5krThl8YcOVE/8ZIoEA1+U1vEn5ckxxhLirSdY837azmbaNHA==}
 
-  hyparquet@1.35.0:
-    resolution: {integrity: sha512-q3OnNzTk/o4zMeMA4O0UE0+nTOwRBV+o82tV5e+/R75SSQH5+Ty4JsXktygoiC9xiUqd1FPY6qItNABb5oA0Lg==}
+  hyparquet@1.35.6:
+    resolution: {integrity: sha512-ozLQ3l6OtBsaZZMvO6dC8x3Me/jY689jwirpb6+0gs/oBQ6QXZt64v4Z3JdPI6O5M9CZeRKEHTk1+2VALhvI9g==}
 
   iconv-lite@0.6.3:
     resolution: {integrity: sha512-4fCk79wshMdzMp2rH06qWrJE4iolqLhCUH+OiuIgU++RB0+94NlDL81atO7GX55uUKueo0txHNtvEyI6D7WdMw==}
@@ -75,7 +75,7 @@ snapshots:
 
   fzstd@0.1.1: {}
 
-  hyparquet@1.35.0: {}
+  hyparquet@1.35.6: {}
 
   iconv-lite@0.6.3:
     dependencies:
