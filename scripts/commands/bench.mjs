@@ -25,7 +25,8 @@ export async function run([name, ...args]) {
   const peers = join(BENCH, 'peers');
   if (Object.keys(readJson(join(peers, 'package.json')).dependencies ?? {}).length > 0) {
     const manifests = [join(peers, 'package.json')];
-    await install({ dir: peers, manifests, args: ['--ignore-workspace'] });
+    // The addons ship prebuilt binaries, and pnpm fails on build scripts that it was not told to skip.
+    await install({ dir: peers, manifests, args: ['--ignore-workspace', '--ignore-scripts'] });
   }
   // An app is measured in its built form. The kv bench has kv-store as a peer.
   const app = name === 'kv' ? 'kv-store' : name;
