@@ -21,5 +21,4 @@ export type FromServer =
 export type Verdict = Access | 'corrupt';
 
 export type ToServer =
-  | { readonly type: 'access'; readonly access: Verdict }
-  | { readonly type: 'stop' };
+  { readonly type: 'access'; readonly access: Verdict } | { readonly type: 'stop' };

@@ -318,7 +318,7 @@ export class Projector<Value> {
   /** Never rejects. */
   async #follow(signal: AbortSignal): Promise<void> {
     const { journal, clock } = this.#options;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       try {
         const after = this.generation.position || undefined;
         const reading = { category: this.#category, after, signal };

@@ -52,7 +52,7 @@ export async function removeCheckpoint(
   journal: RetentionCheckpointOptions['journal'],
   consumer: string,
 ): Promise<void> {
-  for (let from = await journal.checkpoint(consumer); from > 0; ) {
+  for (let from = await journal.checkpoint(consumer); from > 0;) {
     await journal.moveCheckpoint(consumer, { from, to: 0 }).catch((error: JournalError) => {
       if (error.code !== 'JOURNAL_CONFLICT') throw error;
     });

@@ -75,7 +75,7 @@ function fill(nodes: View['nodes'], seed: number, size: number): Int32Array {
   const steps = nodes.map(({ id }) => murmur3(id, ~seed >>> 0) | 1);
   const heaviest = nodes.reduce((most, { weight }) => Math.max(most, weight), 0);
   const due = nodes.map(() => 0);
-  for (let left = size; ; ) {
+  for (let left = size; ;) {
     for (let node = 0; node < nodes.length; node += 1) {
       // A lighter node accumulates fractional turns until it has a full one.
       due[node]! += nodes[node]!.weight / heaviest;

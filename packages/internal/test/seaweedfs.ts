@@ -78,7 +78,7 @@ export async function startSeaweedFs(parent: string = tmpdir()): Promise<Seaweed
   const isReady = async (): Promise<boolean> =>
     (await succeeds(`${urlOf('s3')}/healthz`)) &&
     (await succeeds(`${urlOf('filer')}/ready`, { method: 'PUT', body: 'ready' }));
-  for (const giveUpAt = performance.now() + START_TIMEOUT_MS; !(await isReady()); ) {
+  for (const giveUpAt = performance.now() + START_TIMEOUT_MS; !(await isReady());) {
     if (server.exitCode !== null || performance.now() > giveUpAt) {
       await stop();
       throw new Error(`SeaweedFS did not start:\n${log}`);

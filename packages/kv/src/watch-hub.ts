@@ -104,7 +104,7 @@ export class WatchHub {
 
   async *#listing(prefix: Uint8Array, watcher: Watcher): AsyncGenerator<Change> {
     const lt = prefixEnd(prefix);
-    for (let gte: Uint8Array | undefined = prefix; gte && !watcher.isStale; ) {
+    for (let gte: Uint8Array | undefined = prefix; gte && !watcher.isStale;) {
       const page: Page = await this.#list({ gte, lt, limit: DEFAULT_PAGE_ENTRIES, reverse: false });
       gte = page.more ? successor(page.entries.at(-1)!.key) : undefined;
       for (const entry of page.entries) {

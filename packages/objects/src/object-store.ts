@@ -20,10 +20,7 @@
  * stream may reuse its buffer between pieces. If it throws, `put` rejects with that error.
  */
 export type Body =
-  | string
-  | Uint8Array
-  | Iterable<string | Uint8Array>
-  | AsyncIterable<string | Uint8Array>;
+  string | Uint8Array | Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>;
 
 /** Requires the object to exist with this version. */
 export interface VersionCondition {

@@ -9,7 +9,11 @@ import {
   trace,
 } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
-import { CompositePropagator, W3CBaggagePropagator, W3CTraceContextPropagator } from '@opentelemetry/core';
+import {
+  CompositePropagator,
+  W3CBaggagePropagator,
+  W3CTraceContextPropagator,
+} from '@opentelemetry/core';
 import {
   AggregationTemporality,
   InMemoryMetricExporter,
@@ -43,16 +47,19 @@ export interface Sdk {
 
 export function startSdk(config: TracerProviderOptions = {}, isGlobal = true): Sdk {
   const spans = new InMemorySpanExporter();
-  const spanProcessors = [new SimpleSpanProcessor({ exporter: spans }), ...(config.spanProcessors ?? [])];
+  const spanProcessors = [
+    new SimpleSpanProcessor({ exporter: spans }),
+    ...(config.spanProcessors ?? []),
+  ];
   const tracerProvider = new TracerProvider({ ...config, spanProcessors });
   const exporter = new InMemoryMetricExporter(AggregationTemporality.CUMULATIVE);
   const reader = new PeriodicExportingMetricReader({ exporter, exportIntervalMillis: 3_600_000 });
   const meterProvider = new MeterProvider({ readers: [reader] });
   if (isGlobal) {
-  trace.setGlobalTracerProvider(tracerProvider);
-  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
-  const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()];
-  propagation.setGlobalPropagator(new CompositePropagator({ propagators }));
+    trace.setGlobalTracerProvider(tracerProvider);
+    context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+    const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()];
+    propagation.setGlobalPropagator(new CompositePropagator({ propagators }));
     metrics.setGlobalMeterProvider(meterProvider);
   }
   onTestFinished(async () => {

@@ -91,7 +91,7 @@ export class Slots {
   #evict(now: number): void {
     let victim = NO_SLOT;
     let leastUsed = Number.POSITIVE_INFINITY;
-    for (let seen = 0; seen < CANDIDATES; ) {
+    for (let seen = 0; seen < CANDIDATES;) {
       const slot = this.#next();
       if (slot === NO_SLOT) continue;
       seen += 1;

@@ -2,10 +2,7 @@ import { CodedError } from '@ds/internal';
 
 /** The reason why a call was not made; see docs/errors.md. */
 export type ResilienceErrorCode =
-  | 'RESILIENCE_OPEN'
-  | 'RESILIENCE_FULL'
-  | 'RESILIENCE_KEY_REUSED'
-  | 'RESILIENCE_UNCERTAIN';
+  'RESILIENCE_OPEN' | 'RESILIENCE_FULL' | 'RESILIENCE_KEY_REUSED' | 'RESILIENCE_UNCERTAIN';
 
 /** The facts that a {@link ResilienceError} carries beside its `cause`. */
 export interface ResilienceErrorOptions extends ErrorOptions {

@@ -61,7 +61,7 @@ export function bufferResult(failed: FailedResult): void {
   failed.cloneReader = reader;
 
   const readAll = async (): Promise<void> => {
-    for (let bytes = 0; failed.cloneReader && bytes <= MAX_BUFFERED_BYTES; ) {
+    for (let bytes = 0; failed.cloneReader && bytes <= MAX_BUFFERED_BYTES;) {
       const { done, value } = await reader.read();
       if (done) failed.cloneReader = undefined;
       else bytes += value.length;

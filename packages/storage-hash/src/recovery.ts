@@ -132,7 +132,7 @@ async function replay(
     last = scanned ?? hinted!;
     claimed = Math.max(claimed, scanned?.syncedSequence ?? 0);
     files.push(last.file);
-    for (const reader = new ByteReader(last.hints, path); !reader.done; ) {
+    for (const reader = new ByteReader(last.hints, path); !reader.done;) {
       visitHint(reader, number, replayer);
       const turn = yielder.due();
       if (turn !== undefined) await turn;

@@ -252,7 +252,7 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
           const boundMs = performance.now() + MAX_STALE_MS;
           // Only a request that began after the bound can show that it was broken.
           for (const origin of [one, other]) {
-            for (let isOld = true; isOld; ) {
+            for (let isOld = true; isOld;) {
               const isLate = performance.now() > boundMs;
               const { page, data } = await read(origin);
               isOld = page === old.page || data === old.data;

@@ -43,7 +43,7 @@ async function measure(heldHost: string, controlHost: string): Promise<object> {
   await transaction.query('BEGIN');
   await held.queue.add(-1, { transaction });
   const rates = { held: [] as number[], control: [] as number[] };
-  for (const endMs = performance.now() + OPEN_MS; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + OPEN_MS; performance.now() < endMs;) {
     rates.held.push(await held.slice());
     rates.control.push(await control.slice());
   }

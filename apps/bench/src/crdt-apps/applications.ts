@@ -10,13 +10,7 @@ import { isSelected } from '../contender.ts';
 import { cpuMs } from '../timing.ts';
 
 export type Name =
-  | 'todos'
-  | 'text'
-  | 'rich text'
-  | 'shapes'
-  | 'one shape'
-  | 'shapes at 1100'
-  | 'shapes added';
+  'todos' | 'text' | 'rich text' | 'shapes' | 'one shape' | 'shapes at 1100' | 'shapes added';
 export type Figures = Record<string, number>;
 export type Fields = Readonly<Record<string, string | number | boolean>>;
 

@@ -168,7 +168,7 @@ async function lone(site: Site): Promise<Figures> {
   const writers = await site.open(1, WRITERS, 1);
   const bare = await openBareCommit(FOLDER);
   const [delays, bareDelays]: [number[], number[]] = [[], []];
-  for (const endMs = performance.now() + DURATION_MS / 2; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + DURATION_MS / 2; performance.now() < endMs;) {
     const writer = writers[delays.length % WRITERS] as Writer;
     const seen = new Promise<number>((resolve) => {
       writer.onSeen = resolve;

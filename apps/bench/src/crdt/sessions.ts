@@ -119,7 +119,7 @@ export function write<Document>(
     const document = writers[agent] as Document;
     const seen = known[agent] as Set<number>;
     const missing: number[] = [];
-    for (const rest = [...parents]; rest.length > 0; ) {
+    for (const rest = [...parents]; rest.length > 0;) {
       const parent = rest.pop() as number;
       if (seen.has(parent)) continue;
       seen.add(parent);

@@ -68,7 +68,7 @@ async function copy(
   const joiner = replicas.join();
   const startedAt = replicas.status('n1')!.committed;
   try {
-    for (const endMs = performance.now() + TIMEOUT_MS; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + TIMEOUT_MS; performance.now() < endMs;) {
       await setTimeout(100);
       joiner.check();
       for (const id in peak) peak[id] = Math.max(peak[id]!, replicas.status(id)?.rssBytes ?? 0);

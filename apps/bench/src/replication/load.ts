@@ -57,7 +57,7 @@ async function run(
   let next = 0;
   await Promise.all(
     clients.map(async (client) => {
-      for (let sentMs = performance.now(); sentMs - startMs < durationMs; ) {
+      for (let sentMs = performance.now(); sentMs - startMs < durationMs;) {
         await client.put(next++ % KEYS);
         const nowMs = performance.now();
         tookMs.push(nowMs - sentMs);

@@ -24,7 +24,7 @@ class Loop {
     const call = { at: this.#now + delayMs, fire };
     const heap = this.#heap;
     let at = heap.length;
-    for (let parent = (at - 1) >> 1; at > 0 && heap[parent]!.at > call.at; ) {
+    for (let parent = (at - 1) >> 1; at > 0 && heap[parent]!.at > call.at;) {
       heap[at] = heap[parent]!;
       at = parent;
       parent = (at - 1) >> 1;

@@ -215,7 +215,7 @@ async function reopen({ open, folder }: LoadContext): Promise<OpenEngine> {
 
 /** Waits until background work has finished, observed externally so that it is fair to all. */
 async function quiet(): Promise<void> {
-  for (let calm = 0; calm < 5; ) {
+  for (let calm = 0; calm < 5;) {
     const before = process.cpuUsage();
     await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
     const { user, system } = process.cpuUsage(before);

@@ -15,8 +15,7 @@ import {
 
 export type Outcome = 'committed' | 'failed' | 'uncertain';
 export type Command =
-  | { readonly type: 'stop' | 'read' }
-  | { readonly type: 'alter'; readonly changes: StoreChanges };
+  { readonly type: 'stop' | 'read' } | { readonly type: 'alter'; readonly changes: StoreChanges };
 export type Report =
   | { readonly type: 'transfer'; readonly id: string; readonly outcome: Outcome }
   | { readonly type: 'answer'; readonly answer: unknown };

@@ -213,7 +213,7 @@ export class KvClient implements AsyncDisposable {
     if (prefix !== undefined) query.push(`prefix=${percentEncode(toBytes(prefix))}`);
     if (after !== undefined) query.push(`after=${percentEncode(toBytes(after))}`);
     if (consistency !== undefined) query.push(`consistency=${consistency}`);
-    for (let path: string | null = `/kv?${query.join('&')}`; path !== null; ) {
+    for (let path: string | null = `/kv?${query.join('&')}`; path !== null;) {
       const response: ClientResponse = await this.#read({ method: 'GET', path, signal });
       const { entries, next } = parseJson(response) as { entries?: unknown; next?: unknown };
       if (!Array.isArray(entries) || !(next === null || typeof next === 'string')) {

@@ -92,7 +92,7 @@ export class Importer {
     records: readonly SourceRecord[],
     signal: AbortSignal,
   ): Promise<void> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       try {
         await writer.batch(records, signal);
         return;

@@ -108,7 +108,7 @@ export function raftLabel([code, term, ...rest]: readonly unknown[]): Label {
 
 function entriesOf(previousIndex: number, wire: readonly unknown[]): Field[] {
   const entries: Field[] = [];
-  for (let at = 0; at < wire.length; ) {
+  for (let at = 0; at < wire.length;) {
     const head = wire[at] as number;
     const code = head % 8;
     at += code === WITH_SESSION ? 5 : 2;

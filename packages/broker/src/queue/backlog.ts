@@ -31,14 +31,7 @@ export interface Instant {
 }
 
 export type Place =
-  | 'ready'
-  | 'suspects'
-  | 'blocked'
-  | 'delayed'
-  | 'leased'
-  | 'dead'
-  | 'completed'
-  | 'scheduled';
+  'ready' | 'suspects' | 'blocked' | 'delayed' | 'leased' | 'dead' | 'completed' | 'scheduled';
 
 export interface Entry {
   readonly sequence: number;
@@ -210,7 +203,7 @@ export class Backlog {
   async indexIds(): Promise<void> {
     if (this.#ids) return;
     this.#ids = new SpillMap(this.#area, 'n');
-    for (let page = this.copies.first(SCAN_JOBS); page.length > 0; ) {
+    for (let page = this.copies.first(SCAN_JOBS); page.length > 0;) {
       for (const { sequence } of page) this.#indexId(this.entry(sequence));
       await this.flush();
       const { rank, sequence } = page.at(-1)!;

@@ -69,7 +69,7 @@ export class Admission {
   }
 
   async #drain(admit: Admit, isPreview: boolean): Promise<void> {
-    for (let isSkipping = false; ; ) {
+    for (let isSkipping = false; ;) {
       try {
         return await this.#drainFrom(isSkipping ? undefined : this.cursor, admit, isPreview);
       } catch (error) {

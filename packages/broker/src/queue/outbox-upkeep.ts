@@ -80,7 +80,7 @@ export class OutboxUpkeep {
     const { clock, closing, admit } = this.#parts;
     await sleep(clock, LOOK_EVERY_MS, closing);
     let last = await this.#look();
-    for (let restMs = LOOK_EVERY_MS; this.#isLong(last.waiting); ) {
+    for (let restMs = LOOK_EVERY_MS; this.#isLong(last.waiting);) {
       await sleep(clock, restMs, closing);
       const before = last;
       const wasAdding = this.#hasAdded;

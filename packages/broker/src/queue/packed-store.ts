@@ -115,7 +115,7 @@ class Page {
     const bytes = new Uint8Array(this.usedBytes + spareBytes);
     const offsets = this.#offsets;
     let end = 0;
-    for (let index = 0; index < offsets.length; ) {
+    for (let index = 0; index < offsets.length;) {
       // Entries that are adjacent in the source are copied together.
       const start = offsets[index]!;
       let length = 0;

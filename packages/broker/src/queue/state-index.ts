@@ -18,13 +18,7 @@ import { type Changes, dueAtOf, type JobState, priorityRank } from './records.ts
  * record holds their data.
  */
 export type Section =
-  | 'suspects'
-  | 'queued'
-  | 'delayed'
-  | 'leased'
-  | 'dead'
-  | 'completed'
-  | 'unknown';
+  'suspects' | 'queued' | 'delayed' | 'leased' | 'dead' | 'completed' | 'unknown';
 
 /** The place of a job in the order of its section. */
 export type SortKey = readonly [rank: number, sequence: number, ...rest: number[]];
@@ -255,7 +249,7 @@ function union(ranges: readonly Range[]): Range[] {
 
 /** Whether the sorted lists of ranges together contain every sequence number from `min` to `max`. */
 function covers(lists: readonly (readonly Range[])[], [min, max]: Range): boolean {
-  for (let next = min; next <= max; ) {
+  for (let next = min; next <= max;) {
     const reached = lists.reduce((end, ranges) => Math.max(end, endOfRange(ranges, next)), 0);
     if (reached < next) return false;
     next = reached + 1;

@@ -282,7 +282,7 @@ it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', asyn
     }
     let isDone = false;
     const action = drawOne(random, actions)(queue).finally(() => (isDone = true));
-    for (await fixture.clock.run(0); !isDone; ) await fixture.clock.run(1);
+    for (await fixture.clock.run(0); !isDone;) await fixture.clock.run(1);
     await action;
     await fixture.clock.run(random() * 200);
     for (const id of [drawOne(random, ids), ids.at(-1)!]) {

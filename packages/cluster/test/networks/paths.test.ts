@@ -6,7 +6,7 @@ function link() {
   const paths = new Paths('b');
   let nowMs = 0;
   const answer = (ms: number, ...working: (readonly string[])[]): void => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += 500;
       for (const path of working) paths.answered(path, nowMs);
       paths.choose(nowMs);

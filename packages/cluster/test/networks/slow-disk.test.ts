@@ -15,7 +15,7 @@ it('leadership stays away from a slow disk in the leader zone, and returns once 
   };
 
   world.node('a').disk.configure({ sync: exactly(400) });
-  for (const endMs = world.now + 10_000; world.now < endMs; ) await write();
+  for (const endMs = world.now + 10_000; world.now < endMs;) await write();
   for (const endMs = world.now + 15_000; world.now < endMs; await write()) {
     expect(leaders()).not.toContain('a');
   }

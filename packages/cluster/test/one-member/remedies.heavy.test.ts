@@ -124,7 +124,7 @@ it(
     await network.run(store.put('kept', 'yes'));
     for (const id of THREE) if (id !== other.status().self) limit(site, id, 2 * MIB);
     const keys: string[] = [];
-    for (let failures = 0; failures < 2; ) {
+    for (let failures = 0; failures < 2;) {
       keys.push(`load/${keys.length}`);
       const put = store.put(keys.at(-1)!, site.incompressible(20_000));
       await network.run(put.catch(() => (failures += 1)));

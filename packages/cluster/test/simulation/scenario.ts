@@ -134,7 +134,7 @@ class Life {
     try {
       await this.#read(cluster);
       // Keeps writing briefly after the abort, as real programs do.
-      for (let extra = 0; extra < 10; ) {
+      for (let extra = 0; extra < 10;) {
         if (held.signal.aborted) extra += 1;
         const version = await cluster.put('last-run', held.token, { fence: held });
         this.#writes.push({ version, token: held.token });

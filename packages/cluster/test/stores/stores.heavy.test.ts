@@ -155,7 +155,7 @@ describe('transactions', () => {
       }
     };
     const increment = async (key: string): Promise<void> => {
-      for (let done = 0; done < 10; ) {
+      for (let done = 0; done < 10;) {
         const { value, version } = (await client.get(key))!;
         await client.put(key, value + 1, { if: { version } }).then(
           () => (done += 1),

@@ -23,7 +23,7 @@ async function block(how: 'sleeping' | 'computing'): Promise<string> {
   const outcome = cluster.lock(`of ${cluster.self}`, async (held) => {
     await new Promise((resolve) => process.send!('blocked', undefined, {}, resolve));
     if (how === 'sleeping') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS);
-    else for (const endMs = performance.now() + BLOCK_MS; performance.now() < endMs; );
+    else for (const endMs = performance.now() + BLOCK_MS; performance.now() < endMs;);
     process.send!('resumed');
     await cluster.put(cluster.self, 'written under the lock', { fence: held });
     return 'kept';

@@ -66,7 +66,7 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
     await page.locator(`#${name} .ProseMirror`).click();
     const nth = name === 'alice' ? 0 : 1;
     // Soon after a focus, ProseMirror takes a move to the start for the browser's, and undoes it.
-    for (let isThere = false; !isThere; ) {
+    for (let isThere = false; !isThere;) {
       await page.keyboard.press(keys);
       const offset = await page.evaluate((which) => people[which]?.offset(), nth);
       isThere =

@@ -47,7 +47,7 @@ export class MemoryJournal implements RoomJournal {
     const number = stream === undefined ? 'position' : 'version';
     // A read from the oldest retained record is not concerned by earlier removals.
     const known = options.after === undefined ? (this.#removed.get(stream ?? '') ?? 0) : 0;
-    for (let { after } = options; ; ) {
+    for (let { after } = options; ;) {
       signal?.throwIfAborted();
       this.queries += 1;
       const removed = this.#removed.get(stream ?? '') ?? 0;

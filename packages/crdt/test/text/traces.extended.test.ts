@@ -148,7 +148,7 @@ function replayConcurrent({ txns }: Concurrent): { updates: Uint8Array[][]; writ
     const writer = writers[agent] as Text;
     const known = applied[agent] as Set<number>;
     const missing: number[] = [];
-    for (const rest = [...parents]; rest.length > 0; ) {
+    for (const rest = [...parents]; rest.length > 0;) {
       const parent = rest.pop() as number;
       if (known.has(parent)) continue;
       known.add(parent);

@@ -100,7 +100,7 @@ export class KvCheckpoint {
     const marks = this.#marks;
     this.#marks = undefined;
     const prefix = keys.of(SPACE.sourceKey);
-    for (let gt: Uint8Array | undefined = prefix; marks && gt; ) {
+    for (let gt: Uint8Array | undefined = prefix; marks && gt;) {
       const page: Entry[] = [];
       // Asynchronous iteration lets an engine yield to the event loop.
       for await (const entry of store.range({ prefix, gt, limit: SWEEP_PAGE })) page.push(entry);

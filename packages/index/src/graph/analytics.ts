@@ -70,7 +70,7 @@ export function components(graph: GraphIndex, options?: EdgeOptions): Map<string
   const { ids, both, byId } = load(graph, checkOptions('components', options, EDGE_FIELDS));
   const names = new Array<string>(ids.length);
   for (const [first, id] of ids.entries()) {
-    for (const stack = [first]; stack.length > 0; ) {
+    for (const stack = [first]; stack.length > 0;) {
       const vertex = stack.pop()!;
       if (names[vertex] !== undefined) continue;
       names[vertex] = id;

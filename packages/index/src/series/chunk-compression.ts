@@ -95,7 +95,7 @@ export function decodeChunk(bytes: Uint8Array): Sample[] {
  * difference of zero is followed by the count of further zeros.
  */
 function writeDifferences(writer: RecordWriter, numbers: readonly number[]): void {
-  for (let at = 0, previous = 0; at < numbers.length; ) {
+  for (let at = 0, previous = 0; at < numbers.length;) {
     const difference = numbers[at]! - previous;
     previous = numbers[at++]!;
     writer.signed(difference);
@@ -108,7 +108,7 @@ function writeDifferences(writer: RecordWriter, numbers: readonly number[]): voi
 
 function readDifferences(reader: RecordReader, count: number): number[] {
   const numbers: number[] = [];
-  for (let previous = 0; numbers.length < count; ) {
+  for (let previous = 0; numbers.length < count;) {
     const difference = reader.signed();
     previous += difference;
     const length = difference === 0 ? 1 + reader.integer() : 1;

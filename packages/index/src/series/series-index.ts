@@ -264,7 +264,7 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Cal
     const { store, keys } = this;
     const prefix = keys.of(CHUNKS);
     const sources: string[] = [];
-    for (let gt = prefix; ; ) {
+    for (let gt = prefix; ;) {
       const [entry] = store.range({ prefix, gt, limit: 1 });
       if (entry === undefined) return sources;
       const source = textOf(entry.key, keys.start, entry.key.length - NUMBER_BYTES - 1);
@@ -315,7 +315,7 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Cal
     for (const list of bySource.values()) {
       // The sort is stable, so the last change of a time stays last.
       list.sort((a, b) => a.id.time - b.id.time);
-      for (let at = 0; at < list.length; ) at = this.#rewriteChunk(tx, list, at);
+      for (let at = 0; at < list.length;) at = this.#rewriteChunk(tx, list, at);
     }
   }
 

@@ -127,7 +127,7 @@ export class Dictionary {
       this.#eachCursor((run, visible) => {
         // The small pages of a partition are cheaper to read in order than one by one.
         if (partition !== '') run.expectScan(bytesOfTerm(afterPrefix(partition)));
-        for (let hasRun = run.seek(first); hasRun && run.startsWith(prefix); ) {
+        for (let hasRun = run.seek(first); hasRun && run.startsWith(prefix);) {
           const verdict = fuzzy.test(textOf(run.page, run.termAt + prefix.length, run.termEnd));
           this.budget.spend(FUZZY_COST);
           if (typeof verdict !== 'number') {

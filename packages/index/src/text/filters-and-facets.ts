@@ -207,7 +207,7 @@ function visitDocuments(
   for (let done = 0; done < run.count; done += 1) {
     if (done > 0) document += postings.next();
     const length = postings.next();
-    for (let hasMore = true; hasMore; ) hasMore = hasMoreIn(postings.next());
+    for (let hasMore = true; hasMore;) hasMore = hasMoreIn(postings.next());
     if (visible === undefined || visible.has(document)) visit(document, length);
   }
 }

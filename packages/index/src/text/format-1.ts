@@ -78,7 +78,7 @@ function otherEndings(prefix: readonly Word[]): Ending[] {
   const spaced = words.findLastIndex((word) => !SEGMENTED.test(word) && word !== 'ー');
   let last = '';
   for (let kept = words.length - 1; kept > spaced; kept -= 1) {
-    for (const head = [...words[kept]!]; head.length > 0 && last.length < MAX_UNFINISHED_LENGTH; ) {
+    for (const head = [...words[kept]!]; head.length > 0 && last.length < MAX_UNFINISHED_LENGTH;) {
       last = head.pop() + last;
       if (last === words.at(-1)) continue;
       const before = head.join('');

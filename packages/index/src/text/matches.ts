@@ -46,7 +46,7 @@ export class Matches {
   find(document: number, value: number): number {
     const { documents, values } = this;
     let low = 0;
-    for (let high = this.size; low < high; ) {
+    for (let high = this.size; low < high;) {
       const middle = (low + high) >>> 1;
       const order = documents[middle]! - document || values[middle]! - value;
       if (order === 0) return middle;
@@ -62,7 +62,7 @@ export class Matches {
    */
   firstFrom(document: number): number {
     let low = 0;
-    for (let high = this.size; low < high; ) {
+    for (let high = this.size; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.documents[middle]! < document) low = middle + 1;
       else high = middle;

@@ -53,7 +53,7 @@ export class Merger {
   /** Reads about `budgetBytes` of input. The smallest merge goes first, as it frees most seeks. */
   run(budgetBytes: number): void {
     const { segments } = this.#manifest;
-    for (let left = budgetBytes; left >= PAGE_BYTES; ) {
+    for (let left = budgetBytes; left >= PAGE_BYTES;) {
       for (let due = dueRange(segments); due; due = dueRange(segments)) this.begin(...due);
       const merging = segments.filter(({ merge }) => merge !== undefined);
       const [output] = merging.sort((a, b) => a.merge!.inputBytes - b.merge!.inputBytes);
@@ -134,7 +134,7 @@ export class Merger {
       const postingAt = postings.at;
       const positionsAt = positions.at;
       postings.next();
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const entry = postings.next();
         for (let left = countIn(entry); left > 0; left -= 1) positions.next();
         hasMore = hasMoreIn(entry);

@@ -57,7 +57,7 @@ export class PageDirectory {
   find(target: Position): ListedPage | undefined {
     if (!this.#isComplete && --this.#coldLookups < 0) this.#extend();
     let low = 0;
-    for (let high = this.#pageKeys.length; low < high; ) {
+    for (let high = this.#pageKeys.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (endsBefore(this.#keys, this.#pageKeys[middle]!, target)) low = middle + 1;
       else high = middle;

@@ -34,7 +34,7 @@ export function scanRuns(page: Uint8Array, start: number, term: Uint8Array): num
 /** Likewise, given the result of {@link listRuns}. */
 export function bisectRuns(page: Uint8Array, runs: readonly number[], term: Uint8Array): number {
   let low = 0;
-  for (let high = runs.length - 1; low < high; ) {
+  for (let high = runs.length - 1; low < high;) {
     const middle = (low + high) >>> 1;
     if (compareRun(page, runs[middle]!, term) < 0) low = middle + 1;
     else high = middle;
@@ -75,10 +75,10 @@ function endOfRun(page: Uint8Array, run: number): number {
   const end = page.length;
   let at = termEnd(page, run);
   // Skips the count, and the first and last document.
-  for (let left = 3; left > 0 && at < end; ) if (page[at++]! < 0x80) left -= 1;
+  for (let left = 3; left > 0 && at < end;) if (page[at++]! < 0x80) left -= 1;
   // Sums the sizes of the postings and the positions.
   let bytes = 0;
-  for (let left = 2, factor = 1; left > 0 && at < end; ) {
+  for (let left = 2, factor = 1; left > 0 && at < end;) {
     const byte = page[at++]!;
     bytes += (byte & 0x7f) * factor;
     factor = byte < 0x80 ? 1 : factor * 0x80;

@@ -118,7 +118,7 @@ export class PhraseReader {
         if (done > 0) document += postings.next();
         const length = postings.next();
         const isLive = live === undefined || live.has(document);
-        for (let hasMore = true; hasMore; ) {
+        for (let hasMore = true; hasMore;) {
           const entry = postings.next();
           const isWanted = isLive && (field ?? fieldIn(entry)) === fieldIn(entry);
           let place = fieldIn(entry) * FIELD_PLACES;

@@ -27,11 +27,11 @@ export function writeSegment(
   const { postings, positions } = writer;
   for (const term of [...heads.keys()].sort()) {
     writer.beginTerm(bytesOfTerm(term));
-    for (let at = heads.get(term)!.first; at !== END; ) {
+    for (let at = heads.get(term)!.first; at !== END;) {
       const ordinal = list[at + OCCURRENCE.ordinal]!;
       writer.beginPosting(firstDocument + ordinal);
       postings.integer(documents[ordinal]!.length);
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const field = list[at + OCCURRENCE.field]!;
         let count = 0;
         for (let previous = 0; hasMore && list[at + OCCURRENCE.field] === field; count += 1) {

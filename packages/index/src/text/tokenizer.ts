@@ -201,7 +201,7 @@ export function fold(word: string): string {
 export function segment(run: string): string[] {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'word' });
   const words: string[] = [];
-  for (let rest = run; rest !== ''; ) {
+  for (let rest = run; rest !== '';) {
     const window = truncate(rest, SEGMENTER_WINDOW);
     const found = Array.from(segmenter.segment(window), ({ segment }) => segment);
     // Long text is split into words one piece (`window`) at a time. The end of a piece may fall

@@ -137,7 +137,7 @@ export function runCrashes(
     const source = await SOURCES[sourceName]!(random);
     const disk = new SimDisk({ random: seededRandom(seed + 1) });
     if (options.crashAt !== undefined) disk.failAt(options.crashAt, 'crash');
-    for (let steps = options.steps ?? 16, isDone = false; !isDone; ) {
+    for (let steps = options.steps ?? 16, isDone = false; !isDone;) {
       const { crashes } = disk.status();
       if (options.crashAt === undefined && crashes < (options.crashes ?? 3))
         disk.failAt(disk.calls + drawInteger(random, 0, 60), 'crash');

@@ -120,7 +120,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
 
   /** Yields the existing pages synchronously. The caller must bound the work. */
   *pagesNow(): Iterable<Page> {
-    for (let isEnd = false; !isEnd; ) {
+    for (let isEnd = false; !isEnd;) {
       const next = this.#page();
       this.#left -= next.page.length;
       isEnd = next.isEnd;

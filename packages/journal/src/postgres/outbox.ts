@@ -162,7 +162,7 @@ export class Outbox {
 
   /** Step 2. */
   async relay(stream: string): Promise<void> {
-    for (let hasMore = true; hasMore; ) hasMore = await this.#relayBatch(stream);
+    for (let hasMore = true; hasMore;) hasMore = await this.#relayBatch(stream);
   }
 
   /** Relays the rows of this process whose transactions have committed. */

@@ -38,7 +38,7 @@ export async function* peekPages(
 
   yield* readStream();
   if (!hasUnrelayed) return;
-  for (let lastId: string | undefined = '0'; lastId !== undefined; ) {
+  for (let lastId: string | undefined = '0'; lastId !== undefined;) {
     const batch = await source.outbox.readBatch(stream, lastId);
     for await (const page of readStream()) yield* unseen(page);
     yield* unseen(batch.records);

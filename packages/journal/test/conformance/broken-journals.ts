@@ -216,7 +216,7 @@ class ReadsWhatComesMeanwhile extends Delegate {
     return {
       async *[Symbol.asyncIterator]() {
         let { after } = options;
-        for (let isNew = true; isNew; ) {
+        for (let isNew = true; isNew;) {
           isNew = false;
           for await (const page of sound.read({ ...options, after })) {
             isNew = true;

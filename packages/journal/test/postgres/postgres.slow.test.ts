@@ -112,7 +112,7 @@ describeWithPostgres('in PostgreSQL', () => {
     };
     const seen: number[] = [];
     const reading = (async () => {
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         isLast = !isBusy;
         seen.push(...(await read(seen.at(-1) ?? 0)));
       }

@@ -22,7 +22,7 @@ export async function committedPage(
   const entries: Entry[] = [];
   let bytes = 0;
   // Hidden keys do not count towards the limit, so further pages fill it up.
-  for (let page = first; ; ) {
+  for (let page = first; ;) {
     for (const entry of await Promise.all(page.entries.map(committed))) {
       if (entry === undefined) continue;
       if (entries.length === limit) return { entries, more: true };

@@ -51,7 +51,7 @@ export async function readThrough<Source extends KeyState>(
 ): Promise<Committed<Source> | undefined> {
   argument('readThrough: reload', reload, callable);
   argument('readThrough: readRecord', readRecord, callable);
-  for (let source = first; source; ) {
+  for (let source = first; source;) {
     const { key, value, version } = source;
     const stored = value && peekStored(key, value);
     if (stored?.type !== 'intent') {

@@ -39,7 +39,7 @@ export function readRecords(
 /** The highest synced sequence number in any valid record header, also after a torn record. */
 export function highestSynced(bytes: Uint8Array, fileNumber: number): number {
   let synced = 0;
-  for (let at = HEADER_BYTES; at < bytes.length; ) {
+  for (let at = HEADER_BYTES; at < bytes.length;) {
     if (hasValidHeader(bytes, at, fileNumber)) {
       synced = Math.max(synced, getU64(bytes, at + 24));
       at += RECORD_HEADER_BYTES + (validPayload(bytes, at)?.length ?? 0);

@@ -69,7 +69,7 @@ export function verifyLog(source: LogSource, conversion: Conversion): Promise<vo
       JSON.parse(JSON.stringify(configuration ?? null)),
     );
     check(isDeepStrictEqual(found, wanted), 'the membership');
-    for (let next = base.index + 1; next <= lastIndex; ) {
+    for (let next = base.index + 1; next <= lastIndex;) {
       const entries = target.read(next, lastIndex, 2 ** 20);
       for (const { command, ...fields } of entries) {
         const old = log.entries[next - base.index - 1]!;

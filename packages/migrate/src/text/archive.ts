@@ -131,7 +131,7 @@ function readGraph(reader: ByteReader, { replicas, roots }: Start): EventRun[] {
   const ids = Array.from({ length }, () => reader.integer(MAX_REPLICA));
   const counts = new Map([...replicas].map(([replica, { count }]) => [replica, count]));
   const runs: EventRun[] = [];
-  for (let start = 0; reader.remaining > 0; ) {
+  for (let start = 0; reader.remaining > 0;) {
     const replica = ids[reader.integer()];
     if (replica === undefined) throw malformed('an event has an unknown replica');
     const sequence = counts.get(replica) ?? 0;
@@ -188,7 +188,7 @@ function* align(
   let operation = operations.next().value;
   for (const run of runs) {
     const { replica } = run;
-    for (let done = 0; done < run.count; ) {
+    for (let done = 0; done < run.count;) {
       if (operation === undefined) throw malformed('there are more events than operations');
       const { kind, position } = operation;
       const limit = kind === INSERT ? MAX_EVENTS : MAX_SEGMENT_DELETIONS;

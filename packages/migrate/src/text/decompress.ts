@@ -22,7 +22,7 @@ export function decompress(input: Uint8Array, size: number, dictionary: Uint8Arr
   const distances = reader.code(DISTANCE_SLOTS);
   const output = new Uint8Array(dictionary.length + size);
   output.set(dictionary);
-  for (let at = dictionary.length; at < output.length; ) {
+  for (let at = dictionary.length; at < output.length;) {
     const symbol = reader.symbol(symbols);
     if (symbol < LITERALS) {
       output[at] = symbol;

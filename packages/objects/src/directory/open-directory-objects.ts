@@ -201,7 +201,7 @@ class DirectoryBackend implements Backend {
   }
 
   async *#read(file: Source, size: number, { start, end }: ByteRange): AsyncGenerator<Uint8Array> {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (at > start) await this.#yielder.due(PIECE_WORK);
       const next = Math.min(end, at - (at % BLOCK_BYTES) + PIECE_BYTES);
       yield readBlocks(file, size, at, next);

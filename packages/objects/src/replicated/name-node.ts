@@ -298,7 +298,7 @@ export class NameNode {
   /** Deletes the chunk records of a dead blob, and with `tombstone` also that. */
   async forget(blob: string, tombstone: string | undefined, signal: AbortSignal): Promise<void> {
     const limit = Math.min(this.#options.kv.guarantees.maxBatchWrites, 100) - 1;
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await this.#range({ prefix: this.#key('c', blob), limit }, signal);
       const writes = page.entries.map(({ key }): Write => ({ type: 'delete', key }));
       more = page.more;

@@ -37,7 +37,7 @@ export async function* readChunk(
   const ahead: Promise<Uint8Array>[] = [];
   const found: Found = { copies: [] };
   let crc = 0;
-  for (let at = start; at < end || ahead.length > 0; ) {
+  for (let at = start; at < end || ahead.length > 0;) {
     while (at < end && ahead.length < WINDOW_PIECES) {
       const next = Math.min(end, at - (at % pieceBytes) + pieceBytes);
       const piece = readPiece(context, chunk, { start: at, end: next }, found, signal);

@@ -417,7 +417,7 @@ it.each([1, 2, 1_000])('uploads are listed by key and time, in pages of %i', asy
   for (const Key of ['b', 'd/2', '😀', 'a', 'b', 'd/1', '\ufb00', 'b', 'e/1']) {
     created.push([Key, (await s3.createMultipartUpload({ Bucket, Key })).UploadId]);
     // Uploads of one millisecond have no order.
-    for (const nowMs = Date.now(); Date.now() === nowMs; );
+    for (const nowMs = Date.now(); Date.now() === nowMs;);
   }
   async function listAll(given: Partial<sdk.ListMultipartUploadsRequest>): Promise<unknown[]> {
     const page = await s3.listMultipartUploads({ Bucket, MaxUploads, ...given });

@@ -132,7 +132,9 @@ describe('an exporter that throws', () => {
   });
 
   it('is caught and logged by the SDK', async () => {
-    const sdk = startSdk({ spanProcessors: [new SimpleSpanProcessor(exporterOf(broken))] });
+    const sdk = startSdk({
+      spanProcessors: [new SimpleSpanProcessor({ exporter: exporterOf(broken) })],
+    });
     const lines = captureDiag();
     startTelemetry();
     expect(await send()).toBe('sent');
@@ -146,7 +148,9 @@ describe('an exporter that throws', () => {
     ['through its result', (_, done) => done({ code: 1, error: new Error('broken') })],
   ])('%s is counted by guardExporter', async (_, fail) => {
     const telemetry = startTelemetry();
-    const processor = new BatchSpanProcessor(telemetry.guardExporter(exporterOf(fail)));
+    const processor = new BatchSpanProcessor({
+      exporter: telemetry.guardExporter(exporterOf(fail)),
+    });
     startSdk({ spanProcessors: [processor] });
     expect(await send()).toBe('sent');
     await expect(processor.forceFlush()).rejects.toThrow('broken');
@@ -161,7 +165,7 @@ it('guardExporter passes spans, metrics and other methods through', async () => 
     new InMemoryMetricExporter(AggregationTemporality.DELTA),
   );
   const reader = new PeriodicExportingMetricReader({ exporter });
-  startSdk({ spanProcessors: [new SimpleSpanProcessor(spans)] });
+  startSdk({ spanProcessors: [new SimpleSpanProcessor({ exporter: spans })] });
   startTelemetry({ meterProvider: new MeterProvider({ readers: [reader] }) });
   await send();
   await reader.shutdown();

@@ -113,7 +113,7 @@ export class CatchUp {
   async #storePages(source: NodeId, first: SnapshotPage): Promise<boolean> {
     const [, slot] = first;
     const prefix = this.#log.sparePrefix;
-    for (let entries = first[3]; entries.length > 0; ) {
+    for (let entries = first[3]; entries.length > 0;) {
       const puts = entries.map(
         ([key, value]) => ({ type: 'put', key: storedKey(prefix, key), value }) as const,
       );

@@ -87,14 +87,7 @@ export interface Rejected {
 }
 
 export type Message =
-  | Prepare
-  | Promised
-  | Accept
-  | Transfer
-  | Accepted
-  | Commit
-  | Confirmed
-  | Rejected;
+  Prepare | Promised | Accept | Transfer | Accepted | Commit | Confirmed | Rejected;
 
 export type Request =
   | readonly ['write', command: Uint8Array, needsSpace: boolean]

@@ -114,7 +114,7 @@ export class Acceptors {
  */
 export async function voteForLearnedValues(store: KeyValueStore): Promise<void> {
   const lt = Uint8Array.of(CHOSEN + 1);
-  for (let gt: Uint8Array = Uint8Array.of(CHOSEN); ; ) {
+  for (let gt: Uint8Array = Uint8Array.of(CHOSEN); ;) {
     const learned = [...store.range({ gt, lt, limit: REGISTERS_PER_WRITE })];
     if (learned.length === 0) return;
     gt = learned.at(-1)!.key;

@@ -27,8 +27,7 @@ export type Reply =
   | { type: 'page'; registers: RegisterState[] };
 
 export type Message =
-  | ((Request | Reply) & { id: number })
-  | { type: 'chosen'; name: string; value: Uint8Array };
+  ((Request | Reply) & { id: number }) | { type: 'chosen'; name: string; value: Uint8Array };
 
 export const NAME: ReturnType<typeof word> = word(MAX_KEY_BYTES);
 

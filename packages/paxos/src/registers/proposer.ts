@@ -75,7 +75,7 @@ export class Proposer {
     limit: Limit,
   ): Promise<Uint8Array | null | undefined> {
     const member = this.#member;
-    for (const attempts = { limit, failed: 0, rival: 0 }; ; ) {
+    for (const attempts = { limit, failed: 0, rival: 0 }; ;) {
       const known = member.identity.isVoter() ? this.#acceptors.chosen(name) : undefined;
       if (known !== undefined) return known;
       if (member.isOver(limit)) return undefined;
@@ -195,7 +195,7 @@ export class Proposer {
   async #copyFrom(source: NodeId): Promise<boolean> {
     const { disk } = this.#member;
     const attempts = { limit: {}, failed: 0, rival: 0 };
-    for (let after = ''; attempts.failed < MAX_PAGE_ATTEMPTS && !disk.space.isFull; ) {
+    for (let after = ''; attempts.failed < MAX_PAGE_ATTEMPTS && !disk.space.isFull;) {
       const request = { type: 'list', after } as const;
       const [page] = await this.#ask([source], request, attempts, ({ length }) => length === 1);
       if (page?.type !== 'page') {

@@ -98,7 +98,7 @@ export class ShardWork {
     const { router, reader } = this.#store;
     const pacer = new Pacer(router.clock, this.#signal);
     let span = restOf(spanOf(recordPrefix(index)), from);
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const spans = (layout: Layout) => shardSpansOf(layout, span);
       const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
       const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
@@ -149,7 +149,7 @@ export class ShardWork {
     done: (changes: number) => Promise<void>,
   ): Promise<number> {
     let offset = from;
-    for (let end: number | undefined; end === undefined || offset < end; ) {
+    for (let end: number | undefined; end === undefined || offset < end;) {
       this.#signal.throwIfAborted();
       const { logStart, logEnd, changes } = await fetchChanges(
         this.#store.router,
@@ -243,7 +243,7 @@ export class ShardWork {
     const { router, reader, committer } = this.#store;
     const claims = new ClaimHolder(router);
     try {
-      for (let item: Item | undefined = row.item; item !== undefined; ) {
+      for (let item: Item | undefined = row.item; item !== undefined;) {
         const version: number = item.version;
         const plan = backfillOf(index, [{ ...row, item }]);
         if (plan.checks.length === 0) return;
@@ -272,7 +272,7 @@ export class ShardWork {
   ): Promise<void> {
     const { router, committer } = this.#store;
     const pacer = new Pacer(router.clock, this.#signal);
-    for (let { lower } = span; lower < span.upper; ) {
+    for (let { lower } = span; lower < span.upper;) {
       const upper: Key = upperOf ? await upperOf(lower) : span.upper;
       const outcome = await this.#submit(shard, { type: 'sweep', ...step, lower, upper });
       if (outcome.status === 'invalid') throw new KvError('KV_INVALID_VALUE', outcome.reason);

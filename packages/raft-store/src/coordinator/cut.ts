@@ -85,7 +85,7 @@ export async function takeCut<Snapshot extends Closable, JournalSnapshot extends
   const calledAtMs = clock.monotonic();
   let timeoutMs = TIMEOUT_MS;
   let minCommitMs = 0;
-  for (let timeouts = 0; ; ) {
+  for (let timeouts = 0; ;) {
     await Promise.all(sources.map((source) => source.router.describe(0)));
     const planned = sources.map((source) => ({ ...source, layout: source.router.config.layout }));
     const first = planned[0]!;

@@ -35,7 +35,7 @@ export async function flushOutboxes(
 export async function flushAllOutboxes(router: Router, signal: AbortSignal): Promise<void> {
   // Without outboxes, the flush asks no shard, and so would not learn that they exist by now.
   if (!hasOutboxes(router)) await orAborted(router.describe(0), signal);
-  for (let asked: number | undefined; asked !== router.config.layout.epoch; ) {
+  for (let asked: number | undefined; asked !== router.config.layout.epoch;) {
     asked = router.config.layout.epoch;
     try {
       await flushOutboxes(router, shardCountOf(router), signal);

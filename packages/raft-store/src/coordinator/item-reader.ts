@@ -140,7 +140,7 @@ export class ItemReader {
     const pages: Page[] = [];
     let bytes = 0;
     let cursors = all.filter(hasMore);
-    for (let fetches = 0; cursors.length > 0 && rows.length < limit && bytes < maxBytes; ) {
+    for (let fetches = 0; cursors.length > 0 && rows.length < limit && bytes < maxBytes;) {
       const active = areDisjoint ? cursors.slice(0, 1) : cursors;
       const empty = active.filter(({ rows: buffered, position }) => position === buffered.length);
       if (empty.length > 0) {

@@ -111,7 +111,7 @@ function hash(text: string, start: number, end: number): number {
 /** Draws its random numbers with the 32-bit finalizer of MurmurHash3, over a Weyl sequence. */
 function jump(seed: number, buckets: number): number {
   let state = seed;
-  for (let bucket = 0; ; ) {
+  for (let bucket = 0; ;) {
     state = (state + 0x9e3779b9) | 0;
     let mixed = Math.imul(state ^ (state >>> 16), 0x85ebca6b);
     mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

@@ -70,7 +70,7 @@ export class Expirer {
     // a batch that is still being written has done so already, and the pass cannot see its keys.
     if (!machine.isApplying) state.nextExpiryMs = NEVER;
     try {
-      for (let limit = MIN_KEYS_PER_STEP; from !== undefined && this.#server.isLeader; ) {
+      for (let limit = MIN_KEYS_PER_STEP; from !== undefined && this.#server.isLeader;) {
         if (!machine.isSettled) return;
         const { due, next } = this.#findDue(from, limit);
         const { ttlWrites } = state;

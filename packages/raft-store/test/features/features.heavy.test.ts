@@ -132,7 +132,7 @@ it('keys expire without being read, and a put replaces or removes the TTL', asyn
     expect((await store.get('k0001'))!.expiresAtMs).toBeGreaterThan(
       (await store.get('k0002'))!.expiresAtMs!,
     );
-    for (let deletes = 0; deletes < 1_198; )
+    for (let deletes = 0; deletes < 1_198;)
       if ((await feed.next()).value.type === 'delete') deletes += 1;
     await feed.return!();
     expect(await keysOf(store)).toEqual(['k0000', 'k0001']);

@@ -417,7 +417,7 @@ function follow(store: Store, random: () => number) {
   const serials = new Set<number>();
   const stopping = new AbortController();
   const consume = async (): Promise<void> => {
-    for (let after: string | undefined; !stopping.signal.aborted; ) {
+    for (let after: string | undefined; !stopping.signal.aborted;) {
       let left = drawOne(random, [1, 20, 500]);
       for await (const change of store.changes({ after, signal: stopping.signal })) {
         after = change.position;

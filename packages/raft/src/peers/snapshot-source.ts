@@ -92,7 +92,7 @@ export class SnapshotSource {
 /** Reads chunks until `rest` has `minBytes`, or all that is left. */
 function readAhead(outgoing: Outgoing, minBytes: number): void {
   const chunks = [outgoing.rest];
-  for (let bytes = outgoing.rest.length; bytes < minBytes; ) {
+  for (let bytes = outgoing.rest.length; bytes < minBytes;) {
     const next = outgoing.chunks.next();
     if (next.done) break;
     chunks.push(next.value);

@@ -41,7 +41,7 @@ function findWrites(location: SharedLogLocation, group: string): boolean {
 
   for (const { path, start, end } of log?.locations ?? []) {
     const bytes = readWholeFile(fileSystem, path);
-    for (let at = HEADER_BYTES; start + at - HEADER_BYTES < end; ) {
+    for (let at = HEADER_BYTES; start + at - HEADER_BYTES < end;) {
       const next = recordEnd(bytes, at, start + at - HEADER_BYTES);
       if (next === 0) return true;
       const record = decodeRecord(bytes, at);

@@ -14,7 +14,7 @@ const READ_BYTES = 2 ** 20;
 /** The writes of the entries that `log` holds now, in batches. `path` names it in errors. */
 export function* writesIn(log: RaftLog, path: string): Generator<NamedWrite[]> {
   const { base, lastIndex } = log.recovered();
-  for (let next = base.index + 1; next <= lastIndex; ) {
+  for (let next = base.index + 1; next <= lastIndex;) {
     const entries = log.read(next, lastIndex, READ_BYTES);
     next += entries.length;
     yield entries.flatMap(({ command }) => decodeWrites(command, path));

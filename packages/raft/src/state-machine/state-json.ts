@@ -80,7 +80,7 @@ export function decodeByToken(json: Uint8Array): unknown {
   const open: object[] = [root];
   /** The key that has been read, until its value has been. */
   let key: string | undefined;
-  for (let at = 0; at < json.length; ) {
+  for (let at = 0; at < json.length;) {
     const start = at;
     const first = String.fromCharCode(json[start]!);
     at = tokenEnd(json, start);

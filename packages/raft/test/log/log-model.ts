@@ -17,7 +17,7 @@ export function describeLog(log: RaftLog): string {
   const recovered = log.recovered();
   const { base, lastIndex } = recovered;
   const entries: unknown[] = [];
-  for (let index = base.index + 1; index <= lastIndex; ) {
+  for (let index = base.index + 1; index <= lastIndex;) {
     for (const { term, kind, command } of log.read(index, lastIndex, 2_000)) {
       entries.push([index, term, kind, decoder.decode(command)]);
       index += 1;

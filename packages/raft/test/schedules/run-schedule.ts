@@ -60,7 +60,7 @@ export async function shrinkSchedule(
     return broken !== undefined && nameOf(broken) === nameOf(run.broken) ? broken : undefined;
   };
   let { actions, broken } = run;
-  for (let size = actions.length >> 1; size >= 1 && actions.length > enough; ) {
+  for (let size = actions.length >> 1; size >= 1 && actions.length > enough;) {
     const before = actions.length;
     for (let end = actions.length; end > 0 && actions.length > enough; end -= size) {
       const fewer = [...actions.slice(0, Math.max(0, end - size)), ...actions.slice(end)];

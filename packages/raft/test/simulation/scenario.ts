@@ -215,7 +215,7 @@ class Scenario {
   /** Acts as the operator: removes the member and adds it again with its current disk. */
   async #readmit(id: string): Promise<void> {
     for (const type of ['remove', 'voter'] as const) {
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const leader = this.#leader();
         const node = leader && this.#opened.get(leader.self)?.node;
         const change = node?.changeMembers([{ type, id }]);

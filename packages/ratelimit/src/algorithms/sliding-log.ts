@@ -82,7 +82,7 @@ export class SlidingLog implements Algorithm {
   /** Refunds the newest entries first, since they would count for longest. */
   #giveBack(slot: number, cost: number): void {
     const log = this.#logs[slot];
-    for (let left = cost; log && left > 0 && log.sum > 0; ) {
+    for (let left = cost; log && left > 0 && log.sum > 0;) {
       const { entries } = log;
       const part = Math.min(left, entries.at(-1)!);
       entries[entries.length - 1]! -= part;

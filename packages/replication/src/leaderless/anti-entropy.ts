@@ -97,7 +97,7 @@ export class AntiEntropy {
   }
 
   async #compareLeaves(exchange: Exchange, leaves: number[]): Promise<void> {
-    for (let gte: Uint8Array = new Uint8Array(0); ; ) {
+    for (let gte: Uint8Array = new Uint8Array(0); ;) {
       const theirs = await this.#call(exchange, 'digests', [leaves, gte]);
       const pages = [theirs, this.#node.replica.digests(leaves, gte)];
       const ends = pages.flatMap(([pairs, more]) => (more ? pairs.slice(-1) : []));

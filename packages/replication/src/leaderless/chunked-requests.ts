@@ -91,7 +91,7 @@ export class ChunkedRequests {
   async #unwrap(sender: string, [, id, length, message]: Envelope): Promise<unknown> {
     const { timeoutMs } = this.#settings;
     const state = new Uint8Array(length);
-    for (let offset = 0; offset < length; ) {
+    for (let offset = 0; offset < length;) {
       const reply = await this.#requests.request(sender, ['chunk', id, offset], { timeoutMs });
       const chunk = checked<Uint8Array>('chunk', reply, sized(1, length - offset));
       state.set(chunk, offset);

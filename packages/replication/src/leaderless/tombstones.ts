@@ -46,7 +46,7 @@ export class TombstoneCollector {
     const node = this.#node;
     const { placement } = node;
     await node.replica.flushed();
-    for (let gte: Uint8Array = new Uint8Array(0); ; ) {
+    for (let gte: Uint8Array = new Uint8Array(0); ;) {
       if (node.membership.views.length > 1 || placement !== node.placement) return;
       if (!node.ready || !placement.nodes.every((id) => this.#peers.isReady(id))) return;
       const page = { gte, lt: undefined, limit: SCAN_ENTRIES, reverse: false };

@@ -20,7 +20,7 @@ export function logMethods(log: ReplicaLog, closing: AbortSignal): LogMethods {
     /** Reads the list a page at a time. */
     async *lostWrites(options = {}) {
       const { signal } = checkOptions('lostWrites', options, { signal: signalKind });
-      for (let after: LostWrite | undefined; ; ) {
+      for (let after: LostWrite | undefined; ;) {
         checkOpen();
         signal?.throwIfAborted();
         const page = log.lostWrites({ after });

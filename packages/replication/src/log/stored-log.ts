@@ -722,11 +722,11 @@ export class StoredLog implements ReplicaLog {
       const isIntact = this.#rewrites === rewrites && this.#table.retired === retired;
       return isIntact && this.ready && !this.#closing && !this.failure;
     };
-    for (let gte: Uint8Array | undefined = META_KEY; gte; ) {
+    for (let gte: Uint8Array | undefined = META_KEY; gte;) {
       if (!(await mayContinue())) return;
       gte = this.#scanPage(gte, (_, record) => note(record));
     }
-    for (let from = 0, end = this.last.position; from <= end; ) {
+    for (let from = 0, end = this.last.position; from <= end;) {
       if (!(await mayContinue())) return;
       from = Math.max(from, this.first);
       let total = 0;

@@ -211,7 +211,7 @@ export class Links {
     this.#isReceivingSnapshot = true;
     try {
       const vector: VectorEntry[] = frontier.map((at) => ({ ...originOf(at), isArchived: false }));
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         const archived = await fetch('archive', vector.length - frontier.length);
         for (const at of archived) vector.push({ ...originOf(at), isArchived: true });
         isLast = archived.length < PAGE_ENTRIES;

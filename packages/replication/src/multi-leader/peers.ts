@@ -146,7 +146,7 @@ export class Peers {
    */
   async learnArchive(peer: Peer): Promise<void> {
     const { session, archiveDigest, vector } = peer;
-    for (let cursor: Dot | null = null; ; ) {
+    for (let cursor: Dot | null = null; ;) {
       const [page, header]: [VectorPage, Header] = await this.call(peer, 'vector', cursor);
       if (header[0] !== session) throw new Error(`${peer.id} has restarted`);
       const [entries, restDigest] = page;

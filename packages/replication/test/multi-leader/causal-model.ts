@@ -71,7 +71,7 @@ export class CausalModel {
   /** A put may be absent only if a chain of replacements leads to a visible put or a delete. */
   #findMissing(ids: readonly number[], writes: ModelWrite[], known: ModelWrite[]) {
     const explained = new Set(ids);
-    for (let size = -1; size < explained.size; ) {
+    for (let size = -1; size < explained.size;) {
       size = explained.size;
       for (const { id, type, replaces, isRejected } of writes) {
         if (isRejected || (type === 'put' && !explained.has(id))) continue;

@@ -55,7 +55,7 @@ function follow(log: ReplicaLog, leader: ReplicaLog): void {
 
 /** Installs small chunks, and reopens the receiver after each one. */
 async function copy(from: ReplicaLog, to: ReplicaLog, store: MemoryStore): Promise<ReplicaLog> {
-  for (let log = to; ; ) {
+  for (let log = to; ;) {
     const chunk = from.readSnapshot(log.summary().snapshot, 32);
     await log.installSnapshot(chunk.bytes);
     await log.close();

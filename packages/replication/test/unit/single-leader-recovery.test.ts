@@ -342,7 +342,7 @@ describe('a full disk', () => {
           () => false,
         );
     let count = 0;
-    for (let refusals = 0; refusals < 5; ) {
+    for (let refusals = 0; refusals < 5;) {
       if (await put(count)) [count, refusals] = [count + 1, 0];
       else refusals += 1;
     }

@@ -153,7 +153,7 @@ class LimitsSimulation {
       world.after(atMs, () => this.#disturb(drawOne(this.#random, this.#workers)));
     }
     if (this.#random() < 0.5) world.after(this.#below(STORM_MS / 2), () => this.#deploy());
-    for (const endMs = world.now + STORM_MS; world.now < endMs; ) await this.#operate();
+    for (const endMs = world.now + STORM_MS; world.now < endMs;) await this.#operate();
   }
 
   async calm(): Promise<void> {

@@ -14,7 +14,7 @@ it.each(FILES)(
     // Cursors refer to positions, and appends expect versions, so the records that were removed get stand-ins.
     let last = 0;
     for (const { position, stream, version, type, id, data } of records) {
-      for (; ++last < position; )
+      for (; ++last < position;)
         await until(journal.append([{ stream: 'gap', records: [{ type: 'gap' }] }]));
       expect(version).toBeGreaterThan(await journal.head(stream));
       expect(

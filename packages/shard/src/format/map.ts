@@ -156,7 +156,7 @@ export function isValidMap(map: ShardMap): boolean {
 /** The position in `ranges` of the range that holds a placement key. Cost: O(log ranges). */
 export function rangeIndex({ ranges }: Pick<ShardMap, 'ranges'>, placed: Uint8Array): number {
   let low = 0;
-  for (let high = ranges.length - 1; low < high; ) {
+  for (let high = ranges.length - 1; low < high;) {
     const middle = (low + high + 1) >> 1;
     if (compare(ranges[middle]!.start, placed) <= 0) low = middle;
     else high = middle - 1;

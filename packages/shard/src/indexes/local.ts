@@ -91,7 +91,7 @@ export class LocalIndexes implements IndexDriver {
     await router.run({ signal }, async () => {
       for (const id of new Set(router.map.ranges.map(({ shard }) => shard))) {
         const { kv } = await router.shard(id);
-        for (let more = true; more; ) {
+        for (let more = true; more;) {
           const page = await kv.range(bounds, { signal });
           await settled(page.entries.map(({ key }) => kv.delete(key, { signal })));
           more = page.more;
@@ -105,7 +105,7 @@ export class LocalIndexes implements IndexDriver {
     const { limit, reverse } = interval;
     const entries: IndexEntry[] = [];
     let bytes = 0;
-    for (let rest = interval; compare(rest.gte, rest.lt) < 0; ) {
+    for (let rest = interval; compare(rest.gte, rest.lt) < 0;) {
       // One entry more than needed decides whether there is another page.
       const needed = limit - entries.length;
       const hits = await gather(router, index, { ...rest, limit: needed + 1 }, call);
@@ -160,7 +160,7 @@ export class LocalIndexes implements IndexDriver {
       for (const [i, { key }] of live.entries())
         report('missing', missing[i]!, router.layout.userKey(key));
     }
-    for (let rest = planQuery(index.name, { limit: PAGE_RECORDS }); ; ) {
+    for (let rest = planQuery(index.name, { limit: PAGE_RECORDS }); ;) {
       const hits = await gather(router, index, rest, call);
       const extra = await settled(hits.map((hit) => this.#isExtra(index, hit, call)));
       counts.entries += hits.length;

@@ -25,7 +25,7 @@ export async function* recordPages(
   call: RoutedCall,
   from: Uint8Array = DATA_START,
 ): AsyncGenerator<RecordPage> {
-  for (let start: Uint8Array | undefined = from; start; ) {
+  for (let start: Uint8Array | undefined = from; start;) {
     const gte: Uint8Array = start;
     const page = await router.run(call, async (): Promise<RecordPage> => {
       const route = await router.route(gte, call);

@@ -89,7 +89,7 @@ async function locate(
   const parts: Part[] = [];
   const unserved: Span[] = [];
   for (const { start: first, end } of spans) {
-    for (let start: Uint8Array | undefined = first; start && compareEnds(start, end) < 0; ) {
+    for (let start: Uint8Array | undefined = first; start && compareEnds(start, end) < 0;) {
       const route: Route | undefined = await router.route(start, call).catch((error) => {
         if (error instanceof Rerouted) return undefined;
         throw error;

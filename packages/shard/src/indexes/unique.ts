@@ -74,7 +74,7 @@ export async function* duplicates(
 ): AsyncGenerator<readonly [Uint8Array, Uint8Array]> {
   if (!definitionOf(router.options.definitions, index.name).unique) return;
   let sameKey: Hit[] = [];
-  for (let rest = planQuery(index.name, { limit: PAGE_RECORDS }); ; ) {
+  for (let rest = planQuery(index.name, { limit: PAGE_RECORDS }); ;) {
     const hits = await gather(router, index, rest, call);
     for (const hit of hits) {
       if (sameKey[0] && compare(indexKeyOf(sameKey[0]), indexKeyOf(hit)) !== 0) sameKey = [];
@@ -119,7 +119,7 @@ async function shareKey(
     const message = `transactions kept ${showKey(hit.key)} undecided for ${options.timeoutMs} ms; call recover() of @ds/txn, and retry`;
     throw new KvError('KV_UNAVAILABLE', message, { key: hit.key });
   };
-  for (let version = await versionWithKey(first); version && (await versionWithKey(second)); ) {
+  for (let version = await versionWithKey(first); version && (await versionWithKey(second));) {
     const again = await versionWithKey(first);
     if (again === version) return true;
     version = again;

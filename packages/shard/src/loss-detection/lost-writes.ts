@@ -130,7 +130,7 @@ export async function clearLostWrites(router: Router, signal: AbortSignal): Prom
   for (const { id } of fixed ? [] : shards) {
     const { kv } = await router.shard(id);
     const bounds = { prefix: SET_ASIDE, limit: Math.min(256, kv.guarantees.maxBatchWrites) };
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await kv.range(bounds, { signal });
       const deletes = page.entries.map(({ key }) => ({ type: 'delete' as const, key }));
       if (deletes.length > 0) await kv.batch(deletes, { signal });

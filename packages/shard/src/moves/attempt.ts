@@ -248,7 +248,7 @@ export class Attempt {
   /** Reads a span of a shard, linearizably. */
   async *pages(id: string, { start, end: lt }: Span): AsyncGenerator<Entry[], void> {
     const kv = this.#locked.get(id)?.kv ?? (await this.handle(id));
-    for (let from: { gte: Uint8Array } | { gt: Uint8Array } = { gte: start }; ; ) {
+    for (let from: { gte: Uint8Array } | { gt: Uint8Array } = { gte: start }; ;) {
       await this.heartbeat();
       const bounds: Bounds = { ...from, lt, limit: PAGE_ENTRIES };
       const { entries, more } = await this.call((signal) =>

@@ -128,7 +128,7 @@ function shareOut(
 ): Map<string, number> {
   const open = [...sizes].sort((a, b) => a[1] - b[1]);
   const filled: [string, number][] = [];
-  for (let left = amount; open.length > 0; ) {
+  for (let left = amount; open.length > 0;) {
     const floor = level(
       open.map(([, size]) => size),
       left,

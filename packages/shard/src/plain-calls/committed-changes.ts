@@ -33,7 +33,7 @@ export async function* committedChanges(
 
   async function finishWhenOverdue(key: Uint8Array, ended: AbortSignal): Promise<void> {
     const scope = { fence: [], bookmark: undefined, signal: eitherSignal(ended, signal) };
-    for (let isSettled = false; !isSettled && !scope.signal.aborted; ) {
+    for (let isSettled = false; !isSettled && !scope.signal.aborted;) {
       // The watch outlasts an outage, so a failure only means another try.
       isSettled = await sleep(router.clock, plain.intents.recoveryMs / 4, scope.signal)
         .then(() => plain.intents.settled(key, scope, Number.POSITIVE_INFINITY))

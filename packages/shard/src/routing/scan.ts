@@ -31,7 +31,7 @@ export async function scanSpan(
 ): Promise<Page> {
   const entries: Entry[] = [];
   let bytes = 0;
-  for (let { start, end } = span; compareEnds(start, end) < 0; ) {
+  for (let { start, end } = span; compareEnds(start, end) < 0;) {
     const isFull = entries.length === limit || bytes >= MAX_PAGE_BYTES;
     const { part, shard, page } = await router.run(call, async () => {
       const route = await router.route(reverse ? end : start, call, reverse);

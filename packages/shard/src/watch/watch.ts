@@ -104,7 +104,7 @@ async function* readThrough(
 
   const unlisted = new Set(seen.versions.keys());
   const lt = prefixEnd(prefix);
-  for (let gte: Uint8Array | undefined = prefix; gte; ) {
+  for (let gte: Uint8Array | undefined = prefix; gte;) {
     const request: PageRequest = { gte, lt, limit: PAGE_ENTRIES, reverse: false };
     const page = await retry(router, signal, () => range(router, request, call));
     gte = page.more ? successor(page.entries.at(-1)!.key) : undefined;

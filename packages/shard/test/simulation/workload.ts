@@ -144,7 +144,7 @@ export class Clients {
 
   async #all(id: string): Promise<Entry[]> {
     const entries: Entry[] = [];
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await this.#client(id).range({ gt: entries.at(-1)?.key });
       entries.push(...page.entries);
       more = page.more;

@@ -253,7 +253,7 @@ describe.each(['range', 'hash'] as const)('sharded by %s', (by) => {
     const index = kv.index('words');
     try {
       await index.build({ onProgress: () => (moving ??= move()) });
-      for (const last = moves + 3; moves < last; ) {
+      for (const last = moves + 3; moves < last;) {
         expect(await all(index, { eq: 'stable', limit: 7 })).toEqual(
           stable.map((key) => `stable:${key}`),
         );

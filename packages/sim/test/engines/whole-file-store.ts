@@ -156,7 +156,7 @@ function encode(entries: readonly Entry[]): Uint8Array {
 function decode(body: Uint8Array): Batch {
   const view = new DataView(body.buffer, body.byteOffset, body.length);
   const batch: { type: 'put'; key: Uint8Array; value: Uint8Array }[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const keyStart = at + LENGTHS_BYTES;
     const valueStart = keyStart + view.getUint32(at);
     at = valueStart + view.getUint32(keyStart - 4);

@@ -36,7 +36,7 @@ export class Separators {
     const word = wordAt(key, prefix.length);
     let index = 0;
     // Branchless, because the processor would mispredict half of the comparisons.
-    for (let left = words.length; left > 1; ) {
+    for (let left = words.length; left > 1;) {
       const half = left >> 1;
       index += half & -Number(words[index + half]! <= word);
       left -= half;

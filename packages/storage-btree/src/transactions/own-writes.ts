@@ -116,7 +116,7 @@ export class OwnWrites {
   /** Adds an empty layer, after merging each layer into the one below it where that may grow. */
   #addLayer(): void {
     const layers = this.#layers;
-    for (let upper = 1; upper < layers.length; ) {
+    for (let upper = 1; upper < layers.length;) {
       const lower = layers[upper - 1]!;
       const { end } = layers[upper]!;
       if (this.#mayGrow(lower, end)) {

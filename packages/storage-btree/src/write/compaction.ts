@@ -23,7 +23,7 @@ export async function compactFile(context: CompactionContext): Promise<void> {
   const { data, working, checkpoint, check } = context;
   const { writer, checkpoints } = data;
   const { space } = writer;
-  for (let above = Number.POSITIVE_INFINITY; ; ) {
+  for (let above = Number.POSITIVE_INFINITY; ;) {
     // The second checkpoint reclaims the pages freed by the first, and truncates the file.
     await checkpoint();
     await checkpoint();

@@ -58,7 +58,7 @@ export function compressInto(input: Words, length: number, output: Words, start:
   let to = start;
   let literalStart = 0;
   let misses = 0;
-  for (let at = 1; at < lastProbe; ) {
+  for (let at = 1; at < lastProbe;) {
     const word = words.getInt32(at, true);
     const slot = (Math.imul(word, 0x9e3779b1) + Math.imul(bytes[at + 4]!, 0x85ebca77)) >>> shift;
     const earlier = table[slot]!;

@@ -38,7 +38,7 @@ export function searchSnappy(
   /** The length of the prefix that the previous key has in common with `key`. */
   let matched = 0;
   let previousLength = 0;
-  for (at = 0; ; ) {
+  for (at = 0; ;) {
     const shared = varint(bytes, end);
     const unshared = varint(bytes, end);
     const sequence = varint(bytes, end);
@@ -55,7 +55,7 @@ export function searchSnappy(
     if (shared > matched) continue;
     const limit = Math.min(previousLength, key.length);
     const origin = suffix - shared;
-    for (matched = shared; matched < limit && bytes[origin + matched] === key[matched]; ) {
+    for (matched = shared; matched < limit && bytes[origin + matched] === key[matched];) {
       matched += 1;
     }
     if (matched < previousLength) {

@@ -213,7 +213,7 @@ class IntactCursor extends BlockCursor implements Cursor {
       gte = this.#key();
     }
 
-    for (this.valid = false; !this.valid && this.#nextBlock < this.#blockCount; ) {
+    for (this.valid = false; !this.valid && this.#nextBlock < this.#blockCount;) {
       try {
         this.#enterBlock(this.#nextBlock++);
       } catch (error) {

@@ -118,7 +118,7 @@ export async function verifyFiles(
     try {
       table.tombstones();
       let unread = 0;
-      for (let block = 0; block < table.blockCount; ) {
+      for (let block = 0; block < table.blockCount;) {
         const run = table.readRun(block, SLICE_BYTES, reused);
         for (const stored of run) table.contentsOf(stored, space);
         block += run.length;

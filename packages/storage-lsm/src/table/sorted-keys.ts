@@ -67,7 +67,7 @@ export class SortedKeys {
     this.#plainSearchesLeft -= 1;
     if (this.#plainSearchesLeft === 0) this.#pack();
     let low = 0;
-    for (let high = this.#starts.length; low < high; ) {
+    for (let high = this.#starts.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.#isBefore(middle, key)) low = middle + 1;
       else high = middle;

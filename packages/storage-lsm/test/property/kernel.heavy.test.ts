@@ -32,7 +32,7 @@ const fileOf = (facts: TableFacts): TableFile => ({ facts, versions: 0, open: un
 function drawBytes(random: () => number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   const noise = drawOne(random, [0.05, 0.5, 1]);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const offset =
       random() < noise ? 0 : drawInteger(random, 0, Math.min(at, 2 ** (random() * 17)) | 0);
     const end = Math.min(length, at + drawInteger(random, 1, 90));

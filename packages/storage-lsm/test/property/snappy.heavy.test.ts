@@ -12,7 +12,7 @@ const codec = snappyCodec();
 /** Noise, repetitions at all kinds of distances, and bytes that are NaN when read as doubles. */
 function drawBlock(random: () => number, length: number): Uint8Array {
   const block = new Uint8Array(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const end = Math.min(length, at + drawInteger(random, 1, drawOne(random, [8, 80, 700])));
     const offset = drawInteger(random, 1, drawOne(random, [4, 20, 3000, 70_000]));
     const kind = drawOne(random, ['noise', 'nan', 'repeat', 'repeat']);

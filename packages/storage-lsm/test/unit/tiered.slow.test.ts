@@ -89,7 +89,7 @@ describe('tiered compaction', () => {
     await using store = await open(new MemoryFileSystem(), 'tiered');
     const model = await load(store, { puts: 4000, keys: 1e9 });
     const before = tableBytes(store);
-    for (const keys = [...model.keys()]; keys.length > 0; ) {
+    for (const keys = [...model.keys()]; keys.length > 0;) {
       await store.write(keys.splice(0, 50).map((key) => ({ type: 'delete', key: text(key) })));
       await settled(store);
     }

@@ -64,7 +64,7 @@ function latest(first: CrashableFileSystem): CrashableFileSystem {
 /** Leaves less than 1 MiB. */
 export function fill(fileSystem: FileSystem, root: string = ROOT): void {
   const file = fileSystem.open(`${root}/filler`, { mode: 'create' });
-  for (let step = 1_000_000; step >= 1_000_000; ) {
+  for (let step = 1_000_000; step >= 1_000_000;) {
     try {
       file.preallocate(file.size() + step);
     } catch {

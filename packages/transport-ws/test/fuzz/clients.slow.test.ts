@@ -95,7 +95,7 @@ describe('a client listener under attack', { timeout: 300_000 }, () => {
     const { stop } = withHonestTraffic(listener);
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
-    for (let sent = 0; sent < FRAMES; ) {
+    for (let sent = 0; sent < FRAMES;) {
       const mallory = await ScriptedClient.connect(listener.port);
       expect(await mallory.enter()).toBe(true);
       const judged = judge(listener.maxMessageBytes);

@@ -28,7 +28,7 @@ describe('a node under attack', { timeout: 300_000 }, () => {
     const { victim, stop } = await withHonestTraffic();
     const seed = Number(process.env.DS_FIRST_SEED ?? 1);
     const hostile = new HostileFrames(seed);
-    for (let sent = 0; sent < FRAMES; ) {
+    for (let sent = 0; sent < FRAMES;) {
       const node = await attacker(victim.port!);
       expect(await node.authenticate({ peer: 'victim' })).toBe(true);
       const judged = judge(victim.maxMessageBytes);

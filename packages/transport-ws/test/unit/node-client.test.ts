@@ -44,7 +44,9 @@ it('reports why it is not connected, as a node does', async () => {
     () => listener.close(),
   );
   const why = () => client.problemWith('a')?.message;
-  await expect.poll(why, { timeout: 60_000 }).toMatch(/self-signed certificate.*; see the option ca/);
+  await expect
+    .poll(why, { timeout: 60_000 })
+    .toMatch(/self-signed certificate.*; see the option ca/);
 });
 
 it('an unknown token is rejected, and the client reports it', async () => {

@@ -223,7 +223,7 @@ export class Coordinator implements Attempt {
   async #tryUntilDecided(writes: ReadonlyMap<Key, Value>): Promise<void> {
     const { clock, random } = this.#shared.settings;
     const reads = this.#reads;
-    for (let tries = 1; ; ) {
+    for (let tries = 1; ;) {
       reads.rejectPhantoms();
       this.#signal.throwIfAborted();
       const commit = new Commit(this.#shared, reads, writes, this.#signal);

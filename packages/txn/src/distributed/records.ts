@@ -138,7 +138,7 @@ export class Records {
   }
 
   async #decide(name: RecordName, signal: AbortSignal): Promise<Outcome | undefined> {
-    for (let isFenced = false; ; ) {
+    for (let isFenced = false; ;) {
       const record = await this.read(name, signal);
       if (record?.type === 'committed') return 'committed';
       if (record !== undefined) {

@@ -112,7 +112,7 @@ export class Store {
     reverse = false,
     wanted = (): number => PAGE_ENTRIES,
   ): AsyncGenerator<Entry[]> {
-    for (let rest = span; ; ) {
+    for (let rest = span; ;) {
       const bounds = { ...boundsOf(rest), reverse, limit: Math.min(wanted(), PAGE_ENTRIES) };
       const page = this.kv.range(bounds, asStored({ consistency: 'linearizable', signal }));
       const { entries, more } = await orAborted(page, signal);

@@ -125,7 +125,7 @@ export class Workload {
       const current = begin();
       for (const step of steps) {
         const program = step(tx, current);
-        for (let next = program.next(); !next.done; ) next = program.next(next.value);
+        for (let next = program.next(); !next.done;) next = program.next(next.value);
       }
       if (twist === 'throws') throw THROWN;
     };
@@ -134,7 +134,7 @@ export class Workload {
       for (const step of steps) {
         const program = step(tx, current);
         try {
-          for (let next = program.next(); !next.done; ) next = program.next(await next.value);
+          for (let next = program.next(); !next.done;) next = program.next(await next.value);
         } catch (error) {
           // A conflict dooms the attempt even if the function catches it.
           if (twist === 'catches' && !(error instanceof assert.AssertionError)) {

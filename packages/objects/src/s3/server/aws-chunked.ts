@@ -24,14 +24,14 @@ export async function* decodeAwsChunked(
 ): AsyncGenerator<Uint8Array> {
   const input = new Input(source[Symbol.asyncIterator]());
   try {
-    for (let size = -1; size !== 0; ) {
+    for (let size = -1; size !== 0;) {
       const header = /^([0-9a-f]{1,12})(?:;chunk-signature=(\w+))?$/i.exec(
         (await input.line()) ?? '',
       );
       if (header === null) throw malformed('a chunk header is missing or invalid');
       size = Number.parseInt(header[1]!, 16);
       const hash = verifyNext && createHash('sha256');
-      for (let left = size; left > 0; ) {
+      for (let left = size; left > 0;) {
         const piece = await input.take(left);
         if (piece === undefined) throw malformed('it ends inside a chunk');
         hash?.update(piece);

@@ -38,7 +38,7 @@ export class DiskFullRetry {
     this.#waiting += 1;
     let reportedCode: string | undefined;
     try {
-      for (let lastError = error; ; ) {
+      for (let lastError = error; ;) {
         if (!isResourceExhausted(lastError)) throw lastError;
         // Alert once per error code: each attempt may name a new file, and the alerts may be logged
         // to the full disk.

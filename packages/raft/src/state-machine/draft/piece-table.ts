@@ -42,7 +42,7 @@ export class PieceTable {
   replace(start: number, count: number, added: number): number {
     this.#split(start + count);
     this.#split(start);
-    for (let left = count; left > 0; ) left -= this.#after.pop()!.length;
+    for (let left = count; left > 0;) left -= this.#after.pop()!.length;
     const slot = this.#nextSlot;
     const previous = this.#before.at(-1);
     if (previous !== undefined && previous.slot + previous.length === slot) {

@@ -128,7 +128,7 @@ export class RequestOrder<Tx> {
    * @param expired the positions of those whose hold has ended. Such a signal is refused instead.
    */
   async #decideHeld(id: string, expired: ReadonlySet<number>): Promise<void> {
-    for (let isWaiting = false; !isWaiting && this.#held.of(id).length > 0; ) {
+    for (let isWaiting = false; !isWaiting && this.#held.of(id).length > 0;) {
       await this.#lanes.run(laneOf(id), async (lane) => {
         const [held] = this.#held.of(id);
         if (held === undefined) return undefined;

@@ -95,7 +95,7 @@ export class GlobalIndexes implements IndexDriver {
     }
     if (!this.#router.options.definitions.get(listed.name)?.store) return;
     const { store, entryPrefix: prefix } = this.#resolve(listed);
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await store.range(
         { prefix, limit: PAGE_RECORDS },
         { consistency: 'linearizable', signal },

@@ -57,7 +57,7 @@ export async function* markerPages(
   call: IndexCallOptions,
   onError?: (error: unknown) => void,
 ): AsyncGenerator<Entry[]> {
-  for (let next: Uint8Array | undefined = DATA_START; next; ) {
+  for (let next: Uint8Array | undefined = DATA_START; next;) {
     const start: Uint8Array = next;
     yield await router
       .run(call, async () => {
@@ -174,7 +174,7 @@ export class Indexer {
   ): Promise<void> {
     const { store, entryPrefix } = index;
     const userKey = this.#router.layout.userKey(placed);
-    for (const left = decodeMarker(value); left.length > 0; ) {
+    for (const left = decodeMarker(value); left.length > 0;) {
       const updates = left.splice(0, CONCURRENT_UPDATES);
       const keys = updates.map(({ indexKey }) => concat(entryPrefix, indexKey, userKey));
       const entries = await settled(
