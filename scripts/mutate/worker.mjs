@@ -5,17 +5,12 @@
 // only the setup file and the test files again. It provides the part of the state of a vitest worker
 // that `expect`, `vi` and the runner read, which must be checked when vitest is upgraded.
 import '../testing/register-typescript.mjs';
-import { createRequire } from 'node:module';
-import { relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parentPort } from 'node:worker_threads';
-
-const fromVitest = createRequire(import.meta.resolve('vitest'));
-const importOwn = (name) => import(pathToFileURL(fromVitest.resolve(name)).href);
-const { startTests } = await importOwn('@vitest/runner');
-const { getTests, getTestName } = await importOwn('@vitest/runner/utils');
-const { NodeSnapshotEnvironment } = await importOwn('@vitest/snapshot/environment');
+import { startTests } from 'vitest/internal/browser';
+import { VitestSnapshotEnvironment } from 'vitest/runtime';
 
 const config = {
   root: process.cwd(),
@@ -27,15 +22,19 @@ const config = {
   maxConcurrency: 1,
   expect: {},
   experimental: { importDurations: { limit: 0 } },
-  snapshotOptions: { updateSnapshot: 'none', snapshotEnvironment: new NodeSnapshotEnvironment() },
+  snapshotOptions: { updateSnapshot: 'none', snapshotEnvironment: new VitestSnapshotEnvironment() },
 };
 const state = {
   config,
   ctx: { pool: 'threads' },
+  durations: { fetch: 0 },
   environment: { name: 'node' },
   metaEnv: process.env,
   onCleanup() {},
-  rpc: { snapshotSaved() {} },
+  rpc: {
+    snapshotSaved() {},
+    resolveSnapshotPath: (file) => join(dirname(file), '__snapshots__', `${basename(file)}.snap`),
+  },
 };
 globalThis.__vitest_worker__ = state;
 /** The instrumented sources read the active mutant here, and record their coverage. */
@@ -101,6 +100,8 @@ function select(task, ranks) {
   return rank;
 }
 
+const testsOf = (task) => task.tasks?.flatMap(testsOf) ?? [task];
+
 const errorsOf = (task) => [
   ...(task.result?.errors ?? []),
   ...(task.tasks ?? []).flatMap(errorsOf),
@@ -112,10 +113,10 @@ async function run({ file, ids, mutantId, hitLimit }) {
   const [task] = await startTests([state.filepath], new Runner(ids));
   // An unhandled rejection must end the thread now, and not under the next mutant.
   await setImmediate();
-  const ran = getTests(task).filter(({ result }) => ['pass', 'fail'].includes(result?.state));
+  const ran = testsOf(task).filter(({ result }) => ['pass', 'fail'].includes(result?.state));
   const tests = ran.map((test) => ({
     id: idOf(test),
-    name: getTestName(test),
+    name: test.fullTestName,
     fileName: state.filepath,
     timeSpentMs: test.result.duration,
   }));
