@@ -5,6 +5,7 @@ const VAGUE_NAME = /(^|\/)(utils?|helpers?|types|common|misc|shared)(\/|\.[a-z]+
 const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|@ts-nocheck\b|\b(it|test|describe)\.(todo|fails)\b/g;
 const DEPRECATED = /@deprecated\b/g;
 const SIGNAL_ANY = /\bAbortSignal\.any\(/g;
+const UNAWAITED_PROPERTY = /\bfc\.assert\((?<!(await|return|=>)\s+fc\.assert\()/g;
 const TRUTHY_CI = /\bprocess\.env\.CI\b(?!\s+[!=]==\s+'true')/g;
 const DEFAULT_DECODER = /new TextDecoder\(('utf-8')?\)/g;
 const PLANTED_BUG = /\b(mutation[ -]test|mutants?\b|planted\b)/gi;
@@ -20,6 +21,7 @@ export function styleFaults(source: Source): Fault[] {
     ...(VAGUE_NAME.test(source.file) ? [`${source.file}: name the file after its job`] : []),
     ...matches(UNFINISHED, 'finish the work, or file an issue'),
     ...matches(DEPRECATED, 'delete the old name, and put the upgrade step in a changeset'),
+    ...matches(UNAWAITED_PROPERTY, 'await it, or the test passes before the property has run'),
     ...matches(TRUTHY_CI, "the workflows set it to 'false'; compare it with 'true'"),
     ...(source.file.includes('/src/') && !source.file.endsWith('/either-signal.ts')
       ? matches(SIGNAL_ANY, 'it makes a new signal each time; use eitherSignal')

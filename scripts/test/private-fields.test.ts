@@ -25,8 +25,6 @@ const EXCEPTIONS = [
   // These methods are abstract-level's documented interface for implementing a database.
   'storage-level/src/open-errors.ts',
   'storage-level/src/store-level.ts',
-  // Only read, to wait for the response to a pipelined request. Node has no public equivalent.
-  'transport-ws/src/node/declined-upgrade-socket.ts',
 ];
 
 it('no package reads or writes a private field of a library', () => {

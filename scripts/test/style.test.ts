@@ -23,6 +23,7 @@ describe('the style rules', () => {
     '// Only a planted bug passes false.',
     'const leftOut = !process.env.CI;',
     'AbortSignal.any([a, b]);',
+    'fc.assert(property);',
     'const decoder = new TextDecoder();',
     `test.fails('works', () => {});`,
   ])('reject %s', (text) => {

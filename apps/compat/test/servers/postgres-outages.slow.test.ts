@@ -205,7 +205,7 @@ const OUTAGES: Record<string, Column> = {
 };
 
 function withoutStandby({ server }: Site) {
-  const require = async (names: string) => {
+  const requireStandby = async (names: string) => {
     await sql(server, `ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
     await sql(server, 'SELECT pg_reload_conf()');
   };
@@ -214,8 +214,8 @@ function withoutStandby({ server }: Site) {
     servesReads: ['journal', 'sagas', 'kv'],
     // Long enough for a limiter to replace its connections twice.
     minDurationMs: 26_000,
-    begin: () => require('absent'),
-    end: () => require(''),
+    begin: () => requireStandby('absent'),
+    end: () => requireStandby(''),
   };
 }
 

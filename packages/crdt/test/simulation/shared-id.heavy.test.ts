@@ -1,7 +1,8 @@
 /** Several writers with one replica id, under random orders of edits and partitions. */
+
+import { checkProperty } from '@ds/internal/check-property';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
 import type { Text } from '../../src/index.ts';
 import type { Replicable } from '../../src/sync.ts';

@@ -1,6 +1,6 @@
+import { checkProperty } from '@ds/internal/check-property';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { Backoff, type BackoffOptions } from '../../src/index.ts';
 
 const draw = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });

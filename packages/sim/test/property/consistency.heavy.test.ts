@@ -1,3 +1,4 @@
+import { checkProperty } from '@ds/internal/check-property';
 import {
   checkSequentialConsistency,
   checkSessionGuarantees,
@@ -10,7 +11,6 @@ import {
 } from '@ds/sim';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { brokenGuarantees, isSequential } from './definitions.ts';
 
 const RUNS = 8_000;

@@ -1,9 +1,9 @@
+import { checkProperty } from '@ds/internal/check-property';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { alteredFiles } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 
 const SLOTS = 8;
 const SLOT_BYTES = 150;

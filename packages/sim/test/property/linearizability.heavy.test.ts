@@ -1,3 +1,4 @@
+import { checkProperty } from '@ds/internal/check-property';
 import {
   checkLinearizability,
   type KeyValueInput,
@@ -20,7 +21,6 @@ import {
 } from '@ds/sim';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { isLinearizable } from './definitions.ts';
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;

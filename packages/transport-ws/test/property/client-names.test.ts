@@ -1,7 +1,8 @@
 /** No client can impersonate another. */
+
+import { checkProperty } from '@ds/internal/check-property';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkProperty } from '../../../../scripts/testing/check-property.ts';
 import { mayUseName } from '../../src/authentication/client-handshake.ts';
 
 // A small alphabet, so that one identity is often a prefix of another.
