@@ -34,7 +34,7 @@ export async function writeDeclarations(
     const code = (usesDisposal ? '/// <reference lib="esnext.disposable" />\n' : '') + chunk.code;
     writeFileSync(join('dist', fileName), code);
     // The CommonJS declarations are identical, except that they import the `.cjs` chunks.
-    const required = code.replace(/(from "\.\/[^"]+)\.js"/g, '$1.cjs"');
+    const required = code.replace(/((?:from|import) "\.\/[^"]+)\.js"/g, '$1.cjs"');
     writeFileSync(join('dist', fileName.replace(/\.ts$/, '.cts')), required);
   }
 }

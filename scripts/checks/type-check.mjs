@@ -58,4 +58,5 @@ export const OLDER_USER = {
   lib: ['lib.es2022.d.ts', 'lib.dom.d.ts'],
   module: ts.ModuleKind.CommonJS,
   moduleResolution: ts.ModuleResolutionKind.Node10,
+  ignoreDeprecations: '6.0',
 };
