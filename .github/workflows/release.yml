@@ -34,11 +34,9 @@ jobs:
           node-version: "26"
           package-manager-cache: false
       - run: npx --yes "$(node -p "require('./package.json').packageManager")" install --frozen-lockfile
-      # v2 needs Changesets 3.
-      - uses: changesets/action@v1
+      - uses: changesets/action@v2
         with:
-          version: npm run bump
-          publish: npm run release
+          version-script: npm run bump
+          publish-script: npm run release
         env:
-          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
           DS_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}
