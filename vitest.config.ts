@@ -1,4 +1,4 @@
-// The one configuration of all tests. vitest also finds it from the folder of a package or app, and
+// The one configuration of all tests. The scripts of a package or app pass it with `--config`, and vitest
 // then runs only the tests of that member.
 //
 // Tests come in two tiers, selected by `--mode`: `quick` for `npm test`, `release` for

@@ -55,8 +55,8 @@ function manifest() {
     scripts: {
       build: 'tsup',
       prepack: 'tsup',
-      test: 'vitest run --mode quick',
-      'test:release': 'vitest run --mode release',
+      test: 'vitest run --config ../../vitest.config.ts --mode quick',
+      'test:release': 'vitest run --config ../../vitest.config.ts --mode release',
     },
     publishConfig: { access: 'public' },
     devDependencies: { '@ds/internal': 'workspace:*' },

@@ -29,8 +29,8 @@ describe('the selection of tasks', () => {
 
   it.each(all)('finds both test tasks in $name', ({ manifest }) => {
     expect(manifest.scripts).toMatchObject({
-      test: 'vitest run --mode quick',
-      'test:release': expect.stringMatching(/^vitest run --mode release/),
+      test: 'vitest run --config ../../vitest.config.ts --mode quick',
+      'test:release': expect.stringMatching(/^vitest run --config \S+ --mode release/),
     });
   });
 });
