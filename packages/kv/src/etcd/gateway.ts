@@ -27,7 +27,7 @@ const MAX_SOCKETS = 256;
 
 export class Gateway {
   readonly origin: string;
-  /** How many connections the peer has ended. After each, another process may be listening. */
+  /** Rises whenever a connection ends, after which another process may be listening. */
   disconnects = 0;
   readonly #request: typeof httpRequest;
   readonly #maxResponseBytes: number;
@@ -122,12 +122,13 @@ export class Gateway {
       request.on('error', fail);
       request.on('socket', (socket) => {
         isConnected = !socket.connecting;
-        if (!this.#observed.has(socket)) {
+        if (agent === this.#calls && !this.#observed.has(socket)) {
           this.#observed.add(socket);
           const count = (): void => {
-            if (agent === this.#calls) this.disconnects += 1;
+            this.disconnects += 1;
           };
-          socket.once('end', count).once('error', count);
+          // The agent destroys an idle socket that the peer has ended, which then emits only 'close'.
+          socket.once('end', count).once('error', count).once('close', count);
         }
         if (isConnected) return;
         socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
