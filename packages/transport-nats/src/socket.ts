@@ -41,6 +41,8 @@ export class NatsSocket implements Wire {
   #client: NatsConnection | undefined;
   #retry: Timer | undefined;
   #up = false;
+  /** The last server that was connected. When a status reports its loss, the client may already name the next. */
+  #server = '';
   #closed = false;
 
   constructor(options: ResolvedOptions, events: SocketEvents) {
@@ -149,10 +151,10 @@ export class NatsSocket implements Wire {
       } else if (status.type === 'update') {
         if (this.#up) this.#pool.update(client);
       } else if (status.type === 'staleConnection') {
-        this.#pool.avoid(client.getServer());
-        this.#replace(client, lost(client.getServer()));
+        this.#pool.avoid(this.#server);
+        this.#replace(client, lost(this.#server));
       } else if (status.type === 'close') {
-        this.#replace(client, this.#up ? lost(client.getServer()) : undefined);
+        this.#replace(client, this.#up ? lost(this.#server) : undefined);
       } else if (status.type === 'error') {
         // Only a denied publication is known to leave the connection and its subscriptions intact.
         const { operation } = status.error as { operation?: string };
@@ -173,6 +175,7 @@ export class NatsSocket implements Wire {
   }
 
   #connected(client: NatsConnection): void {
+    this.#server = client.getServer();
     this.#pool.update(client);
     const problem = payloadProblem(client);
     if (problem !== undefined) {

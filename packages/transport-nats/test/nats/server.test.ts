@@ -166,16 +166,20 @@ describe.skipIf(!hasNats)('with TLS', () => {
   });
 
   it('a new client verifies an advertised address by the configured name', async () => {
-    const { servers } = closeLater(await NatsCluster.start(2, { config: tls('localhost') }));
-    const [a, b] = await Promise.all(
-      servers.map(({ port }, i) =>
-        join('ab'[i]!, { url: `localhost:${port}` }, { connect: { ...connect, reconnect: false } }),
-      ),
-    );
-    await connected(a!, b!);
-    await servers[0]!.kill();
-    await until(() => a!.transport.status().server === `127.0.0.1:${servers[1]!.port}`);
-    await exchange(a!, b!);
+    const config = tls('localhost');
+    const joinAt = (self: string, { port }: NatsServer) =>
+      join(self, { url: `localhost:${port}` }, { connect: { ...connect, reconnect: false } });
+    const { servers } = closeLater(await NatsCluster.start(1, { config }));
+    const first = servers[0]!;
+    const a = await joinAt('a', first);
+    // It starts later, because the client ignores the addresses that precede the TLS handshake.
+    const second = await NatsServer.start({ config }, [first]);
+    servers.push(second);
+    const b = await joinAt('b', second);
+    await connected(a, b);
+    await first.kill();
+    await until(() => a.transport.status().server === `127.0.0.1:${second.port}`);
+    await exchange(a, b);
   });
 });
 
