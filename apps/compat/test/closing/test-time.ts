@@ -29,6 +29,16 @@ export const TEST_TIMES: Readonly<Record<string, () => TestTime>> = {
     const now = vi.spyOn(performance, 'now').mockImplementation(() => monotonicMs);
     const apis = ['setTimeout', 'setImmediate', 'setInterval', 'Date'] as const;
     mock.timers.enable({ apis: [...apis], now: START_MS });
+    // The mock keeps a fired timer whose callback has set an immediate, and fires it again forever.
+    const { setTimeout: setMockTimeout } = globalThis;
+    const setTimeout = (fire: () => void, delayMs: number) => {
+      const timer = setMockTimeout(() => {
+        clearTimeout(timer);
+        fire();
+      }, delayMs);
+      return timer;
+    };
+    Object.assign(globalThis, { setTimeout });
     onTestFinished(() => {
       mock.timers.reset();
       now.mockRestore();
