@@ -46,7 +46,7 @@ export function checkResult<T>(
  * because the original and every other clone then queue the same chunks.
  *
  * The caller later gets a spare clone, and not the original. When a request is aborted, the `fetch` of
- * Node 20 cancels the body of an original that has been cloned, which then reads as empty. A clone
+ * Node may cancel the body of an original that has been cloned, which then reads as empty. A clone
  * keeps what has arrived, and fails with the abort if that is not all.
  *
  * Unfinished clones are cancelled only together with the original. If they stayed open, cancelling the

@@ -1,6 +1,6 @@
 /**
- * Compiles the simulator and its ports to JavaScript in a temporary folder, because Node 20 cannot
- * load TypeScript in workers or child processes. It only strips types and needs no bundler.
+ * Compiles the simulator and its ports to JavaScript in a temporary folder, for workers and child
+ * processes. It only strips types and needs no bundler.
  */
 import {
   mkdirSync,

@@ -14,7 +14,6 @@ describe('crc32', () => {
     expect(crc32(new Uint8Array(32).fill(0xff))).toBe(0xff6cab0b);
   });
 
-  // zlib has it from Node 20.15 and 22.2 on.
   it('agrees with zlib for any bytes, any part of them, in any pieces', async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200), (bytes, a, b) => {

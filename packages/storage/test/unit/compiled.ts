@@ -1,4 +1,4 @@
-/** Bundles one of the package's Node entries for child processes, because Node 20 cannot load TypeScript. */
+/** Bundles one of the package's Node entries for child processes. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

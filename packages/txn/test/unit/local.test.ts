@@ -436,7 +436,6 @@ it('commits after the function has transferred the buffer of a value that it rea
     try {
       structuredClone(read, { transfer: [read.buffer as ArrayBuffer] });
     } catch (refusal) {
-      // Node 20 copies a pooled buffer instead.
       expect(refusal).toMatchObject({ name: 'DataCloneError' });
     }
   });
