@@ -27,7 +27,7 @@ const MAX_SOCKETS = 256;
 
 export class Gateway {
   readonly origin: string;
-  /** Rises whenever a connection ends, after which another process may be listening. */
+  /** Rises whenever the peer ends a connection, after which another process may be listening. */
   disconnects = 0;
   readonly #request: typeof httpRequest;
   readonly #maxResponseBytes: number;
@@ -38,6 +38,9 @@ export class Gateway {
   /** Undefined without a client certificate. */
   readonly #grpc: Grpc | undefined;
   #usesGrpc = false;
+  readonly #onDisconnect = (): void => {
+    this.disconnects += 1;
+  };
 
   constructor(endpoint: string, tls: EtcdTls | undefined, maxResponseBytes: number) {
     this.#maxResponseBytes = maxResponseBytes;
@@ -47,9 +50,7 @@ export class Gateway {
     this.#request = isSecure ? httpsRequest : httpRequest;
     this.#calls = new Agent({ ...(tls as object), keepAlive: true, maxSockets: MAX_SOCKETS });
     this.#streams = new Agent({ ...(tls as object) });
-    const onDisconnect = (): void => {
-      this.disconnects += 1;
-    };
+    const onDisconnect = this.#onDisconnect;
     if (tls?.cert)
       this.#grpc = new Grpc({ origin: this.origin, tls, maxResponseBytes, onDisconnect });
   }
@@ -115,6 +116,7 @@ export class Gateway {
       );
       const abort = (): void => {
         fail(signal.reason);
+        request.socket?.off('close', this.#onDisconnect);
         request.destroy();
       };
       onAbort(signal, abort);
@@ -124,11 +126,8 @@ export class Gateway {
         isConnected = !socket.connecting;
         if (agent === this.#calls && !this.#observed.has(socket)) {
           this.#observed.add(socket);
-          const count = (): void => {
-            this.disconnects += 1;
-          };
           // The agent destroys an idle socket that the peer has ended, which then emits only 'close'.
-          socket.once('end', count).once('error', count).once('close', count);
+          for (const event of ['end', 'error', 'close']) socket.once(event, this.#onDisconnect);
         }
         if (isConnected) return;
         socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {

@@ -69,6 +69,9 @@ export class Members {
   #link: Promise<Link> | undefined;
   /** The gateway's count when the handshake of `#link` began. */
   #disconnects = 0;
+  /** The latest handshake, until it has ended. */
+  #pending: Promise<Link> | undefined;
+  #isChecking = false;
 
   constructor(options: MembersOptions) {
     this.#options = options;
@@ -128,7 +131,8 @@ export class Members {
           if (failure === Status.resourceExhausted) {
             if (await this.#isTooLarge(link, body, limit.signal)) throw refused(error);
           }
-          if (!signal?.aborted) this.abandon(linking);
+          if (signal?.aborted) void this.#check(linking, link);
+          else this.abandon(linking);
           if (kind === 'write' && failure !== 'unsent' && failure !== 'untrusted') {
             const message = `etcd did not confirm the write (${error.message}); it may have been applied, so read the key before retrying`;
             const cause = limit.signal.aborted ? limit.signal.reason : error;
@@ -150,12 +154,30 @@ export class Members {
   link(): Promise<Link> {
     if (this.#closed.signal.aborted) throw closed();
     const gateway = this.#options.gateways[this.#index]!;
-    if (this.#link !== undefined && this.#disconnects === gateway.disconnects) return this.#link;
+    // A handshake is never replaced, because only its failure moves on from a member that hangs.
+    const isCurrent = this.#link === this.#pending || this.#disconnects === gateway.disconnects;
+    if (this.#link !== undefined && isCurrent) return this.#link;
     this.#disconnects = gateway.disconnects;
     const linking = this.#handshake(gateway);
-    linking.catch(() => this.abandon(linking));
-    this.#link = linking;
+    this.#link = this.#pending = linking;
+    const end = (): void => {
+      if (this.#pending === linking) this.#pending = undefined;
+    };
+    linking.then(end, () => this.abandon(linking));
     return linking;
+  }
+
+  /**
+   * A cancelled call does not show whether its member hangs, so one probe finds out. Callers whose
+   * deadlines are all short would otherwise never leave that member.
+   */
+  async #check(linking: Promise<Link>, link: Link): Promise<void> {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    await this.probe(link, this.#closed.signal).catch(() => {
+      if (!this.#closed.signal.aborted) this.abandon(linking);
+    });
+    this.#isChecking = false;
   }
 
   /** Moves on to the next member, unless another caller already has. */

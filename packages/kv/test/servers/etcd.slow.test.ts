@@ -271,6 +271,20 @@ describeWithEtcd('a Kv on etcd', () => {
     expect(await next(1)).toEqual(['b=2']);
   });
 
+  it('callers with short deadlines leave a frozen member', async () => {
+    const follower = ((await findLeader()) + 1) % 3;
+    const kv = await vi.waitFor(async () => {
+      const connected = await connect({ endpoints: from(follower), timeoutMs: 9_000 });
+      expect(connected.status().failovers).toBe(0);
+      return connected;
+    }, PATIENT);
+    await cluster.freeze(follower);
+    onTestFinished(() => cluster.thaw(follower));
+
+    await vi.waitFor(() => kv.get('a', { signal: AbortSignal.timeout(1_000) }), PATIENT);
+    expect(kv.status().failovers).toBeGreaterThan(0);
+  });
+
   it('an aborted close reports the write that a frozen member has not confirmed', async () => {
     const kv = await connectEtcdKv({ endpoints: single.endpoints, timeoutMs: 3_600_000 });
     await single.freeze(0);
