@@ -27,7 +27,10 @@ const MAX_SOCKETS = 256;
 
 export class Gateway {
   readonly origin: string;
-  /** Rises whenever the peer ends a connection, after which another process may be listening. */
+  /**
+   * Rises whenever a connection ends, after which another process may be listening. A cancelled call
+   * ends its connection too, so the next handshake notices if its member hangs.
+   */
   disconnects = 0;
   readonly #request: typeof httpRequest;
   readonly #maxResponseBytes: number;
@@ -116,7 +119,6 @@ export class Gateway {
       );
       const abort = (): void => {
         fail(signal.reason);
-        request.socket?.off('close', this.#onDisconnect);
         request.destroy();
       };
       onAbort(signal, abort);

@@ -71,7 +71,6 @@ export class Members {
   #disconnects = 0;
   /** The latest handshake, until it has ended. */
   #pending: Promise<Link> | undefined;
-  #isChecking = false;
 
   constructor(options: MembersOptions) {
     this.#options = options;
@@ -131,8 +130,7 @@ export class Members {
           if (failure === Status.resourceExhausted) {
             if (await this.#isTooLarge(link, body, limit.signal)) throw refused(error);
           }
-          if (signal?.aborted) void this.#check(linking, link);
-          else this.abandon(linking);
+          if (!signal?.aborted) this.abandon(linking);
           if (kind === 'write' && failure !== 'unsent' && failure !== 'untrusted') {
             const message = `etcd did not confirm the write (${error.message}); it may have been applied, so read the key before retrying`;
             const cause = limit.signal.aborted ? limit.signal.reason : error;
@@ -165,19 +163,6 @@ export class Members {
     };
     linking.then(end, () => this.abandon(linking));
     return linking;
-  }
-
-  /**
-   * A cancelled call does not show whether its member hangs, so one probe finds out. Callers whose
-   * deadlines are all short would otherwise never leave that member.
-   */
-  async #check(linking: Promise<Link>, link: Link): Promise<void> {
-    if (this.#isChecking) return;
-    this.#isChecking = true;
-    await this.probe(link, this.#closed.signal).catch(() => {
-      if (!this.#closed.signal.aborted) this.abandon(linking);
-    });
-    this.#isChecking = false;
   }
 
   /** Moves on to the next member, unless another caller already has. */
