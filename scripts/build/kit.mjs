@@ -82,7 +82,12 @@ function workspaceSources() {
     resolveId: {
       order: 'pre',
       filter: { id: /^@ds\// },
-      handler: (/** @type {string} */ id) => sources.get(id.slice('@ds/'.length)),
+      // Resolved again for its package's `sideEffects`. Otherwise that would hold only if a relative
+      // import reached the file first, and one commit would not always give the same bytes.
+      handler(/** @type {string} */ id) {
+        const file = sources.get(id.slice('@ds/'.length));
+        return file && this.resolve(file);
+      },
     },
   };
 }
@@ -152,15 +157,9 @@ async function bundle(input, format, libraries) {
     },
   );
   for (const { fileName, code } of chunks) {
-    write(join(LIB, fileName), portable(withSortedImports(code), format, LIB));
+    write(join(LIB, fileName), portable(code, format, LIB));
   }
   return chunks;
-}
-
-/** rolldown 1.2 now and then orders a command's imports of shared chunks differently. */
-function withSortedImports(code) {
-  const imports = /(?<=^#!.*\n)(?:import .*"\.\/.*";\n)+/;
-  return code.replace(imports, (lines) => `${lines.trimEnd().split('\n').sort().join('\n')}\n`);
 }
 
 async function writeDeclarations(input) {
