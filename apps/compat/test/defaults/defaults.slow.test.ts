@@ -7,19 +7,7 @@ import { missingFromUpgradeGuide } from '../api/upgrade-guide.ts';
 import { changesSince, extract, extractFile, type Recording } from './extract.ts';
 
 /** The intended changes, each with the words by which UPGRADING.md lists it. */
-const ACCEPTED: Readonly<Record<string, string>> = {
-  '@ds/cluster OpenClusterOptions.bootstrap': 'a first start needs `bootstrap: true`',
-  '@ds/cluster OpenClusterOptions.listen.host': 'an IP address listens only there',
-  '@ds/eventstore AggregateOptions.revision': 'Set `revision: 0`',
-  '@ds/gateway RetrySettings.hedgeAfterMs': 'Set `hedgeAfterMs: 2000`',
-  '@ds/gateway Settings.trustForwardedHost': 'Set `trustForwardedHost: true`',
-  '@ds/kv UpdateOptions.keepTtl': 'Pass `keepTtl: false`',
-  '@ds/raft RaftGroupsOptions.bootstrap': 'a first start needs `bootstrap: true`',
-  '@ds/raft RaftNodeOptions.bootstrap': 'a first start needs `bootstrap: true`',
-  '@ds/resilience IdempotentOptions.isUncertain': 'Pass an `isUncertain`',
-  '@ds/saga PivotCallOptions.timeoutMs': 'Pass `timeoutMs: 60_000`',
-  '@ds/saga StepOptions.timeoutMs': 'Pass `timeoutMs: 60_000`',
-};
+const ACCEPTED: Readonly<Record<string, string>> = {};
 const GOLDEN = join(import.meta.dirname, 'golden');
 
 if (RECORDED_RELEASE !== undefined) {

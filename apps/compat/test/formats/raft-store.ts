@@ -118,6 +118,12 @@ const interrupted: Format = {
       await first.stores.drain('coordinator');
       await fill(first);
       const local = await openShop(first);
+      // While the last batch holds its locks, the shards would refuse the prepares.
+      for (const key of Object.keys(PREPARED)) {
+        await waitUntil('the last batch', async () => {
+          return (await local.get(key, { consistency: 'stale' })) !== undefined;
+        });
+      }
       await (await openShop(coordinator!)).transaction(async (tx) => {
         for (const [key, value] of Object.entries(PREPARED)) await tx.put(key, value);
       });

@@ -76,6 +76,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 662,
     sha256: 'a34f1dde0910d3354edee468316d09dcd5a41e7269228b5b51414e899c7929cf',
   },
+  '0.15.0': {
+    lines: 660,
+    sha256: '873a4ac7e110ba9b4a3ee96225e62a15337c3fac0890f9f36945acc36c247516',
+  },
 };
 
 const manifestOf = (files: FileTree): string[] =>

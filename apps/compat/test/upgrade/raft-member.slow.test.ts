@@ -23,6 +23,7 @@ type Options = Pick<Settings, 'hasExecute' | 'hasRing' | 'bootstrap'>;
 
 /** Its states have no checksums. */
 const FIRST_RELEASE = '0.7.0';
+const LAST_WITH_APPLY_ALONE = '0.14.0';
 const MEMBERS = ['a', 'b', 'c'];
 const WAIT = { timeout: 60_000, interval: 50 };
 const PATIENT = { timeout: 300_000 };
@@ -76,7 +77,7 @@ async function createGroup(release: string) {
       }
     },
     /** Every member has each acknowledged command once, at the position that its caller was told. */
-    async checkLedger() {
+    async checkLedger(firstWriter: RegExp) {
       await ask('isIdle');
       const states = await ask('state');
       expect(states).toEqual([states[0], states[0], states[0]]);
@@ -86,7 +87,7 @@ async function createGroup(release: string) {
       const acknowledged = all.filter((message) => 'at' in message);
       expect(acknowledged.filter(({ id, at }) => lines[at]?.[0] !== id)).toEqual([]);
       expect([lines[0]![1], lines.at(-1)![1]]).toEqual([
-        'apply',
+        expect.stringMatching(firstWriter),
         expect.stringMatching(/^execute/),
       ]);
       expect(all.filter(({ problem }) => /diverged|deterministic/.test(problem))).toEqual([]);
@@ -97,19 +98,19 @@ async function createGroup(release: string) {
 const isMissing = (release: string) => !hasRelease(release) && process.env.CI !== 'true';
 
 test.skipIf(isMissing(PREVIOUS_RELEASE))(
-  `a ring and its group upgrade from ${PREVIOUS_RELEASE} with apply alone, and roll back`,
+  `a ring and its group upgrade from ${PREVIOUS_RELEASE}, and roll back`,
   PATIENT,
   async () => {
     const group = await createGroup(PREVIOUS_RELEASE);
-    await group.replaceAll('old', { hasRing: true, bootstrap: true });
+    await group.replaceAll('old', { hasRing: true, hasExecute: true, bootstrap: true });
     await group.roll('new', { hasRing: true, hasExecute: true });
-    await group.roll('old', { hasRing: true, bootstrap: false });
+    await group.roll('old', { hasRing: true, hasExecute: true });
     await group.roll('new', { hasRing: true, hasExecute: true });
-    await group.checkLedger();
+    await group.checkLedger(/^execute/);
   },
 );
 
-test.for([PREVIOUS_RELEASE, FIRST_RELEASE])(
+test.for([LAST_WITH_APPLY_ALONE, FIRST_RELEASE])(
   'the logs of killed members of %s with apply alone are replayed',
   PATIENT,
   async (release, { skip }) => {
@@ -118,6 +119,6 @@ test.for([PREVIOUS_RELEASE, FIRST_RELEASE])(
     // The first release has no option `bootstrap`.
     await group.replaceAll('old', release === FIRST_RELEASE ? {} : { bootstrap: true });
     await group.replaceAll('new', { hasExecute: true });
-    await group.checkLedger();
+    await group.checkLedger(/^apply$/);
   },
 );

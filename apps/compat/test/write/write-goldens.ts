@@ -51,7 +51,9 @@ function writeAll<Context>(all: readonly Format<Context>[], start: () => Promise
   }
 }
 
-writeAll(formats.LIBRARY_FORMATS, async () => undefined);
+// In that golden, an editor has created a map entry, which editors no longer do.
+const libraries = formats.LIBRARY_FORMATS.filter(({ name }) => name !== 'crdt-editor-entry');
+writeAll(libraries, async () => undefined);
 
 if (existsSync(join(checkout, 'packages/kv'))) writeAll(formats.KV_FORMATS, async () => undefined);
 
