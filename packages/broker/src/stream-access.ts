@@ -9,7 +9,6 @@ import {
   QUEUE_STREAMS,
   STREAM_JOBS,
   TOPIC_STREAMS,
-  UPGRADES,
 } from './stream-names.ts';
 
 export interface BrokerNeed {
@@ -41,7 +40,7 @@ export function needOfStream(
   access: BrokerNeed['access'],
   stream: string,
 ): BrokerNeed | 'shared' | undefined {
-  if ([CATALOG, UPGRADES, STREAM_JOBS].includes(stream)) {
+  if ([CATALOG, STREAM_JOBS].includes(stream)) {
     return access === 'read' ? 'shared' : undefined;
   }
   const [kind = '', name = '', ...rest] = stream.split('/');
@@ -75,12 +74,11 @@ export function needOfRegistration(
   record: ReceivedWrite['records'][number],
 ): BrokerNeed | undefined {
   const { type, id, data } = record;
-  const { format, name, partitions, readsArchive } = dataOf(record);
+  const { format, name, partitions } = dataOf(record);
   const hasPartitions = Number.isInteger(partitions) && partitions > 0;
   const isEntry =
     data === undefined &&
     format === 1 &&
-    readsArchive === true &&
     typeof name === 'string' &&
     /^[^\0]{1,100}$/.test(name) &&
     id === `${type}/${name}`;

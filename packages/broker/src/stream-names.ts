@@ -24,7 +24,5 @@ export const GROUP_STREAMS = {
 
 /** The names of all queues and topics. */
 export const CATALOG = 'ds-broker/catalog';
-/** Only the previous release reads it. */
-export const UPGRADES = 'ds-broker/upgrades';
 /** The jobs of `@ds/streams`, which hold back the retention of the topics that they read. */
 export const STREAM_JOBS = 'ds-streams-catalog';

@@ -1,7 +1,4 @@
-/**
- * A rolling upgrade gives indexes their entries for array elements with null, on every replica. From
- * then on, a replica that is rolled back stops, unless those indexes were dropped.
- */
+/** Upgrades leave every replica with the same index entries, also for array elements with null. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -18,8 +15,8 @@ import type { Order, Written } from './indexed-member.ts';
 
 const PATIENT = { timeout: 120_000, interval: 200 };
 const NAMES = ['a', 'b', 'c'];
-const REFUSES_STATE = /the shard has format 2; upgrade this member/;
-const REFUSES_LOG = /a part holds locks exactly while its record is prepared/;
+/** The last release whose indexes lack those entries. */
+const WITHOUT_NULL_ELEMENTS = '0.14.0';
 
 /** The index entries in the engines of a stopped member, for each shard. */
 async function entriesIn(directory: string): Promise<string[][]> {
@@ -37,8 +34,8 @@ async function entriesIn(directory: string): Promise<string[][]> {
   return shards;
 }
 
-/** Three members that run the previous release, and write. */
-async function startShop() {
+/** Three members that run `oldRelease`, and write. */
+async function startShop(oldRelease: string) {
   const work = mkdtempSync(join(tmpdir(), 'ds-indexed-arrays-'));
   const running = new Map<string, { child: ChildProcess; writes: Written[]; texts: string[] }>();
   onTestFinished(() => {
@@ -46,7 +43,7 @@ async function startShop() {
     rmSync(work, { recursive: true, force: true, maxRetries: 5 });
   });
   const program = join(import.meta.dirname, 'indexed-member.ts');
-  extractRelease(PREVIOUS_RELEASE, join(work, 'release'));
+  extractRelease(oldRelease, join(work, 'release'));
   await bundle(program, join(work, 'release'), join(work, 'old.mjs'));
   await bundle(program, ROOT, join(work, 'new.mjs'));
   const members = await freeAddresses(NAMES);
@@ -57,9 +54,9 @@ async function startShop() {
 
   const ledger = new Map<string, Order | undefined>();
   let runs = 0;
-  async function start(self: string, release: string, isIdle = false): Promise<void> {
+  async function start(self: string, release: string): Promise<void> {
     const options = { name: 'shop', members, key, token, self, directory: join(work, self) };
-    const given = JSON.stringify([isIdle ? 'idle' : `run${++runs}`, options]);
+    const given = JSON.stringify([`run${++runs}`, options]);
     const child = fork(join(work, `${release}.mjs`), [given], { execArgv: [] });
     const [writes, texts]: [Written[], string[]] = [[], []];
     child.on('message', (message: Written | string) => {
@@ -70,7 +67,7 @@ async function startShop() {
       }
     });
     running.set(self, { child, writes, texts });
-    await (isIdle ? expectReport(self, /^started$/m) : expectWrites(self));
+    await expectWrites(self);
   }
 
   async function stop(self: string): Promise<void> {
@@ -79,9 +76,9 @@ async function startShop() {
     expect(await once(child, 'close')).toEqual([0, null]);
   }
 
-  async function deploy(self: string, release: string, isIdle = false): Promise<void> {
+  async function deploy(self: string, release: string): Promise<void> {
     await stop(self);
-    await start(self, release, isIdle);
+    await start(self, release);
   }
 
   async function expectWrites(self: string): Promise<void> {
@@ -92,13 +89,6 @@ async function startShop() {
 
   async function expectReport(self: string, text: RegExp): Promise<void> {
     await vi.waitFor(() => expect(running.get(self)!.texts.join('\n')).toMatch(text), PATIENT);
-  }
-
-  /** Also waits until the store reports no problem. */
-  async function alter(change: object): Promise<void> {
-    const { child, texts } = running.get('a')!;
-    child.send(change);
-    await vi.waitFor(() => expect(texts).toContain(`altered ${JSON.stringify(change)}`), PATIENT);
   }
 
   const connect = () => connectCluster({ members, token, onProblem: () => {} });
@@ -132,7 +122,7 @@ async function startShop() {
     for (const day of [null, 12, 13, 14]) await expectFound(day);
 
     await Promise.all(NAMES.map(stop));
-    const [first, ...others] = await Promise.all(NAMES.map(entriesOf));
+    const [first, ...others] = await Promise.all(NAMES.map((self) => entriesIn(join(work, self))));
     const days = [...ledger.values()].flatMap((order) => [
       ...new Set(order?.items.map(({ shippedOn }) => shippedOn)),
     ]);
@@ -140,69 +130,28 @@ async function startShop() {
     expect(others).toEqual([first, first]);
   }
 
-  const entriesOf = (self: string) => entriesIn(join(work, self));
-
   await Promise.all(NAMES.map((self) => start(self, 'old')));
-  const checks = { expectWrites, expectReport, expectRepair, expectEqualIndexes };
-  return { ledger, start, stop, deploy, alter, connect, entriesOf, ...checks };
+  return { start, stop, deploy, expectRepair, expectEqualIndexes };
 }
 
-describe.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
-  `after an upgrade from ${PREVIOUS_RELEASE} under load`,
+describe.skipIf(!hasRelease(WITHOUT_NULL_ELEMENTS) && process.env.CI !== 'true')(
+  'all replicas have equal, complete indexes',
   { timeout: 400_000 },
   () => {
-    test('all replicas have equal, complete indexes', async () => {
-      const shop = await startShop();
-      await shop.deploy('a', 'new');
-      await shop.deploy('b', 'new');
-      // This rollback comes before the last member is upgraded.
+    test(`after a rolling upgrade from ${PREVIOUS_RELEASE} under load, and a rollback`, async () => {
+      const shop = await startShop(PREVIOUS_RELEASE);
+      for (const self of NAMES) await shop.deploy(self, 'new');
       await shop.deploy('a', 'old');
-      await shop.deploy('c', 'new');
-      await shop.deploy('a', 'new');
       await shop.expectRepair();
       await shop.expectEqualIndexes();
     });
 
-    test('replicas that are rolled back stop, and recover with the next upgrade', async () => {
-      const shop = await startShop();
-      await shop.deploy('a', 'new');
-      await shop.deploy('b', 'new');
-      await shop.stop('a');
-      await shop.deploy('c', 'new');
+    test(`after all members of ${WITHOUT_NULL_ELEMENTS} have stopped, and started again`, async () => {
+      const shop = await startShop(WITHOUT_NULL_ELEMENTS);
+      await Promise.all(NAMES.map(shop.stop));
+      await Promise.all(NAMES.map((self) => shop.start(self, 'new')));
       await shop.expectRepair();
-
-      // 'a' was down at the switch, so only the log can tell it.
-      await shop.start('a', 'old', true);
-      await shop.expectReport('a', REFUSES_LOG);
-      await shop.expectWrites('b');
-      await shop.deploy('a', 'new');
-
-      await shop.stop('b');
-      const before = await shop.entriesOf('b');
-      await shop.start('b', 'old', true);
-      await shop.expectReport('b', REFUSES_STATE);
-      await shop.expectWrites('a');
-      await shop.stop('b');
-      expect(await shop.entriesOf('b')).toEqual(before);
-
-      await Promise.all(['a', 'c'].map(shop.stop));
-      await Promise.all(NAMES.map((self) => shop.start(self, 'old', true)));
-      for (const self of NAMES) await shop.expectReport(self, REFUSES_STATE);
-      await Promise.all(NAMES.map((self) => shop.deploy(self, 'new')));
       await shop.expectEqualIndexes();
-    });
-
-    test('a store without those indexes can be rolled back, and get new replicas', async () => {
-      const shop = await startShop();
-      for (const self of NAMES) await shop.deploy(self, 'new', true);
-      await shop.expectRepair();
-      await shop.alter({ indexes: { local: null, global: null } });
-      for (const self of NAMES) await shop.deploy(self, 'old', true);
-
-      for (const replicas of [2, 3]) await shop.alter({ replicas });
-      await using client = await shop.connect();
-      const orders = await client.store<Order>('orders', undefined, { encoding: 'json' });
-      for (const [key, order] of shop.ledger) expect((await orders.get(key))?.value).toEqual(order);
     });
   },
 );

@@ -1,7 +1,6 @@
 /**
  * A cluster member that keeps rewriting its own orders in a store with indexed arrays, and reports
- * each acknowledged write. The run 'idle' writes nothing. It is bundled twice: against a release
- * and against this checkout.
+ * each acknowledged write. It is bundled twice: against a release and against this checkout.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type OpenClusterOptions, openCluster } from '@ds/cluster';
@@ -20,17 +19,15 @@ const cluster = await openCluster({ ...options, onProblem });
 const fields = ['customer', 'items.shippedOn'];
 const indexes = { local: { fields, scope: 'local' }, global: { fields, scope: 'global' } } as const;
 const definition = { topology: 'raft', shards: 2, indexes } as const;
-let isWriting = run !== 'idle';
-const orders = isWriting
-  ? await cluster.store<Order>('orders', definition, { encoding: 'json' })
-  : undefined;
+const orders = await cluster.store<Order>('orders', definition, { encoding: 'json' });
+let isWriting = true;
 
 const DAYS = [[12, null], [null, null], [12, 13], [null, 14], undefined];
 
 /** A restart of a leader can fail a call. Repeating it is harmless. */
 async function write([key, order]: Written): Promise<void> {
   try {
-    await (order ? orders!.put(key, order) : orders!.delete(key));
+    await (order ? orders.put(key, order) : orders.delete(key));
   } catch (error) {
     if (!/^KV_(UNCERTAIN|UNAVAILABLE)$/.test(Object(error).code)) throw error;
     await write([key, order]);
@@ -48,16 +45,8 @@ const writer = (async () => {
   }
 })();
 
-process.send!('started');
 process.on('disconnect', () => process.exit(1));
-process.on('message', async (command: 'rest' | 'exit' | object) => {
-  if (typeof command === 'object') {
-    await cluster.stores.alter('orders', command);
-    while ((await cluster.stores.status()).stores[0]!.problems.length > 0) await wait(100);
-    process.send!(`altered ${JSON.stringify(command)}`);
-    return;
-  }
-
+process.on('message', async (command: 'rest' | 'exit') => {
   isWriting = false;
   await writer;
   if (command === 'rest') {

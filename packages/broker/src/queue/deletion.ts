@@ -31,7 +31,6 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
       admitted: Math.max(admitted, yielded),
       completed: 0,
       live: 0,
-      isArchiving: true as const,
     };
     const data: Changes = {
       format: 2,

@@ -406,7 +406,6 @@ export class Decision {
       counters.live >= before.live;
     if (isUnchanged && !this.#isClaim) return [];
     counters.admitted = Math.max(counters.admitted, scanned);
-    counters.isArchiving = true;
     const format = this.#format;
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + stateSizeOf(state));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.

@@ -158,8 +158,6 @@ export interface Counters {
   /** Stored jobs and schedules after the append. A replay that finds fewer has missed records. */
   live: number;
   isPaused?: true | undefined;
-  /** Always written and never read: the previous release archives completed jobs only if it is set. */
-  isArchiving?: true | undefined;
   /**
    * Describes the completed jobs that have been archived since the queue was created or last
    * deleted: their lowest sequence number, and how many there are.

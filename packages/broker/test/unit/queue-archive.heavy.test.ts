@@ -82,7 +82,7 @@ it('jobs that were stored without their time are archived too', async () => {
 });
 
 it('a journal with the oldest kind of catalog entry archives without an operator', async () => {
-  const { journal, start, clock, records } = await setUp(RETAINED);
+  const { journal, start, clock } = await setUp(RETAINED);
   const entry = { type: 'queue', id: 'queue/q', data: { format: 1, name: 'q' } };
   await journal.append([{ stream: 'ds-broker/catalog', records: [entry] }]);
   const { queue } = await start();
@@ -90,8 +90,6 @@ it('a journal with the oldest kind of catalog entry archives without an operator
   queue.work(() => 1);
   await clock.run(100);
   expect(await journal.head(ARCHIVE)).toBe(3);
-  const last = (await records('ds-queue/q')).at(-1);
-  expect(last).toMatchObject({ data: { counters: { isArchiving: true } } });
 });
 
 it('jobs that are too large for the append that completes them are archived later', async () => {

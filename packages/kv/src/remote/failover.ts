@@ -22,7 +22,6 @@ import type { KvHealth } from '../kv.ts';
 import { hasReference, resolveReferences } from './large-entries.ts';
 import { messageBytesOf, openFrames, openRequests, randomId } from './options.ts';
 import {
-  CLIENT_ID_SUFFIX,
   decodeError,
   decodeHealth,
   decodeWelcome,
@@ -91,7 +90,7 @@ export class Failover {
   constructor(options: FailoverOptions) {
     const { transport, name, clock, random, servers } = options;
     this.#options = options;
-    this.#client = randomId(random) + CLIENT_ID_SUFFIX;
+    this.#client = randomId(random);
     this.#server = this.#preferred = servers()[0]!;
     const endpoint = { transport, name, clock, random };
     this.#requests = openRequests(endpoint);

@@ -68,12 +68,6 @@ export const PLAIN = 9;
 export const COORDINATOR = 10;
 export type Wrapper = typeof PLAIN | typeof COORDINATOR;
 
-/**
- * Ends every client's id. A server of the previous release sends its whole welcome only to such a
- * client.
- */
-export const CLIENT_ID_SUFFIX = '+';
-
 type Bytes = Uint8Array;
 type WireCondition = null | 'exists' | 'absent' | readonly [version: string];
 export type WireWrite = readonly [
@@ -238,7 +232,7 @@ export function encodeWelcome(welcome: Welcome): unknown {
   const { reads, acks, atomic, conflicts, conditions, watch } = guarantees;
   const limits = [guarantees.maxKeyBytes, guarantees.maxBatchBytes, guarantees.maxBatchWrites];
   const fields = [reads, acks, atomic, conflicts, conditions, watch, ...limits];
-  // The constant tells a client of the previous release that it may pack its fences.
+  // The sixth field is unused, and must be a boolean.
   return [session, maxMessageBytes, fields, flagsOf(guarantees), hasFrames, true, hidesIntents];
 }
 

@@ -1,14 +1,12 @@
 /** Translates a store's definition into the configuration of its shards. Pure. */
 import type { Definition, IndexSpec } from '../definition.ts';
 import { utf8 } from '../format/codec.ts';
-import { type Config, hasNullElements, type IndexConfig, type Layout } from '../format/config.ts';
+import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { dataKey } from '../format/keys.ts';
 import { partitionEnd } from '../format/placement.ts';
 
 /** The first release whose replicas derive index entries for array elements with null. */
 export const NULL_ELEMENTS_RELEASE = 15;
-/** The `release` that has every feature but those entries. */
-const RELEASE_WITHOUT_NULL_ELEMENTS = 8;
 
 /** @param release as in `Config`; it decides the format of the indexes */
 export function initialConfig(definition: Definition, release?: number): Config {
@@ -110,11 +108,6 @@ export function lacksNullElements(config: Config): boolean {
   return withNullElements(config).indexes.some(({ needsBackfill }) => needsBackfill);
 }
 
-/** Whether `release` still excludes older members, although the indexes that needed this are gone. */
-export function hasNeedlessRelease(config: Config): boolean {
-  return config.release === NULL_ELEMENTS_RELEASE && !hasNullElements(config);
-}
-
 /** The successor of `config` with exactly the indexes and the feed of `definition`. */
 export function asDefined(config: Config, definition: Definition): Config {
   const specs = Object.entries(definition.indexes ?? {});
@@ -150,8 +143,7 @@ function withIndexes(config: Config, indexes: readonly IndexConfig[]): Config {
   const isRetired = ({ id, isReady }: IndexConfig): boolean =>
     isReady && !indexes.some((index) => index.id === id && index.isReady);
   const retires = config.release === undefined && config.indexes.some(isRetired);
-  const next = { ...config, indexes, indexEpoch: config.indexEpoch + (isSame && !retires ? 0 : 1) };
-  return hasNeedlessRelease(next) ? { ...next, release: RELEASE_WITHOUT_NULL_ELEMENTS } : next;
+  return { ...config, indexes, indexEpoch: config.indexEpoch + (isSame && !retires ? 0 : 1) };
 }
 
 function isDefinedAs(index: IndexConfig, name: string, spec: IndexSpec): boolean {

@@ -103,7 +103,13 @@ export interface Config {
   readonly feed?: { readonly epoch: number; readonly retentionMs: number } | undefined;
 }
 
-/** Whether a replica must run 0.15.0 or later. See downgrade-guard.ts. */
+/**
+ * No real configuration has this epoch. In the logs that 0.15.0 writes, a configuration and an import
+ * with it precede each configuration that `hasNullElements`. Every replica must refuse both.
+ */
+export const GUARD_EPOCH: number = 2 ** 46;
+
+/** Whether an index has entries for array elements without a value. */
 export function hasNullElements(config: Config | undefined): boolean {
   return config?.indexes.some((index) => index.hasNullElements) === true;
 }

@@ -4,8 +4,7 @@
  */
 
 import { type Decoder, type Encoder, NOTHING, textOf, utf8 } from './codec.ts';
-import { type Config, checkConfig, MAX_SHARDS } from './config.ts';
-import { GUARD_EPOCH } from './downgrade-guard.ts';
+import { type Config, checkConfig, GUARD_EPOCH, MAX_SHARDS } from './config.ts';
 import { decodeItem, readStored, type StoredItem, writeStored } from './items.ts';
 import { type Key, MAX_USER_KEY_BYTES, SPACE, type Span } from './keys.ts';
 import { type Resolution, resolutionOf, writeResolution } from './outcomes.ts';

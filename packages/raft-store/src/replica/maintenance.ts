@@ -7,7 +7,7 @@
 import type { Transaction } from '@ds/storage';
 import { compareBytes } from '@ds/storage/internal';
 import { decode } from '../format/codec.ts';
-import { GUARD_EPOCH } from '../format/downgrade-guard.ts';
+import { GUARD_EPOCH } from '../format/config.ts';
 import { decodeItem, readChange } from '../format/items.ts';
 import { bytesOf, type Key } from '../format/keys.ts';
 import type { Configure, Import, Sweep } from '../format/operations.ts';

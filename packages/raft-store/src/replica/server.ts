@@ -188,16 +188,6 @@ export class ShardServer {
     }
     this.pins.expire(nowMs);
     if (!this.#claims.isEmpty) this.#claims.expire(nowMs, nowMs + CLAIM_LEASE_MS - POLL_MS);
-    if (this.machine.state.hasObsoleteGuard) this.#discardGuard();
-  }
-
-  /** Compacts the log, because after a rollback its guard would stop a replica that replays it. */
-  #discardGuard(): void {
-    const { state } = this.machine;
-    state.hasObsoleteGuard = false;
-    this.node.takeSnapshot().catch(() => {
-      state.hasObsoleteGuard = true;
-    });
   }
 
   close(): void {

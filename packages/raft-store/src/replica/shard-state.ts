@@ -53,8 +53,8 @@ export interface Row {
 }
 
 const FORMAT = 1;
-/** Differs only in its number, which 0.14.0 refuses. See format/downgrade-guard.ts. */
-const GUARDED_FORMAT = 2;
+/** The same layout. The number marks a shard whose configuration `hasNullElements`. */
+const NULL_ELEMENTS_FORMAT = 2;
 /**
  * The prefix of the records of legacy transactions. Each is deleted after its transaction.
  * Users cannot read these keys, so such a deletion does not advance `lastDeletion`.
@@ -81,8 +81,6 @@ export class ShardState {
   nextExpiryMs = 0;
   /** Counts the writes of keys with a TTL. Not stored; it paces their deletion. */
   ttlWrites = 0;
-  /** Whether the log may hold a downgrade guard that the configuration no longer needs. Not stored. */
-  hasObsoleteGuard = false;
   /** Undefined while the shard has no watch. */
   events: ShardEvent[] | undefined;
 
@@ -116,7 +114,6 @@ export class ShardState {
     assert(this.locks.isEmpty, 'the configuration changes only while no part is prepared');
     changes.put(CONFIG_KEY, utf8(JSON.stringify(config)));
     this.#adopt(config);
-    this.hasObsoleteGuard ||= hasNullElements(former) && !hasNullElements(config);
     this.counters.sequence = Math.max(this.counters.sequence, config.minVersion);
     if (former === undefined || former.layout.epoch === config.layout.epoch) return;
     this.#log(changes, SPACE.config, utf8(JSON.stringify(config.layout)), timeMs);
@@ -269,7 +266,7 @@ function freshCounters(): Counters {
 }
 
 function writeCounters(out: Encoder, { counters, config }: ShardState): void {
-  out.byte(hasNullElements(config) ? GUARDED_FORMAT : FORMAT);
+  out.byte(hasNullElements(config) ? NULL_ELEMENTS_FORMAT : FORMAT);
   out.integer(counters.sequence);
   out.integer(counters.logStart);
   out.integer(counters.logEnd);
@@ -279,7 +276,7 @@ function writeCounters(out: Encoder, { counters, config }: ShardState): void {
 
 function readCounters(input: Decoder): Counters {
   const format = input.byte();
-  if (format !== FORMAT && format !== GUARDED_FORMAT)
+  if (format !== FORMAT && format !== NULL_ELEMENTS_FORMAT)
     throw new RangeError(`the shard has format ${format}; upgrade this member`);
   return {
     sequence: input.integer(),

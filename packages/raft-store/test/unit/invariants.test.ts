@@ -3,8 +3,8 @@ import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
 import { asDefined, initialConfig, withNullElements } from '../../src/alter/configuration.ts';
 import { encode, utf8 } from '../../src/format/codec.ts';
-import { guardOf } from '../../src/format/downgrade-guard.ts';
-import { bytesOf, SPACE, spanOf } from '../../src/format/keys.ts';
+import { GUARD_EPOCH } from '../../src/format/config.ts';
+import { bytesOf, numberText, SPACE, spanOf } from '../../src/format/keys.ts';
 import {
   type Commit,
   type Operation,
@@ -16,10 +16,10 @@ import {
 import { ABORTED } from '../../src/format/outcomes.ts';
 import { ShardMachine } from '../../src/replica/machine.ts';
 
-function entryOf(index: number, operation: Operation) {
+function entryOf(index: number, ...operations: Operation[]) {
   const command = encode((out) => {
     writeHeader(out, { timeMs: 1, mayAdminister: true, refused: [] });
-    out.list([...guardOf(operation), operation], writeOperation);
+    out.list(operations, writeOperation);
   }, undefined);
   return { index, term: 1, kind: 'command', tag: undefined, command } as const;
 }
@@ -59,7 +59,7 @@ it('a violated invariant stops the replica with its cause, and its batch is not 
   expect([...store.range()]).toEqual(before);
 });
 
-it('a shard excludes older releases exactly while an index has null elements', async () => {
+it('the operations that 0.15.0 logs before a configuration leave nothing behind', async () => {
   const machine = await ShardMachine.open(new MemoryStore(), 0, new ManualClock());
   onTestFinished(() => machine.close());
   const { reader, state } = machine;
@@ -67,15 +67,24 @@ it('a shard excludes older releases exactly while an index has null elements', a
   const by = { fields: ['a', 'b'], prefix: '', unique: false, scope: 'local' } as const;
   const guarded = withNullElements(initialConfig({ shards: 1, indexes: { by } }, 8));
 
-  await machine.apply([entryOf(1, { type: 'configure', config: guarded })]);
+  const part = { id: 'downgrade-guard', part: 0 };
+  const key = SPACE.transaction + part.id + numberText(part.part);
+  const items = [{ key, stored: Uint8Array.of(0, 1, 0, 0, 0) }];
+  const guard: Operation[] = [
+    { type: 'configure', config: { ...guarded, epoch: GUARD_EPOCH, isFilling: true } },
+    { type: 'import', epoch: GUARD_EPOCH, items },
+    { type: 'inquire', ...part },
+    { type: 'forget', ...part },
+  ];
+
+  await machine.apply([entryOf(1, ...guard, { type: 'configure', config: guarded })]);
   expect(state.config).toEqual(guarded);
   expect(marks()).toEqual([2, 15]);
   expect([...reader.range({ prefix: bytesOf(SPACE.transaction) })]).toEqual([]);
 
   const dropped = { ...asDefined(guarded, { shards: 1 }), epoch: 2 };
   await machine.apply([entryOf(2, { type: 'configure', config: dropped })]);
-  expect(marks()).toEqual([1, 8]);
-  expect(state.hasObsoleteGuard).toBe(true);
+  expect(marks()).toEqual([1, 15]);
 });
 
 /** A part with two appends under one order key. */

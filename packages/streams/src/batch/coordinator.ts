@@ -214,7 +214,7 @@ export class Coordinator {
     for (const text of outputs.flatMap((output) => output.warnings)) warnings.add(text);
     return {
       rowsRead: sum(outputs.map(({ rowsRead }) => rowsRead)),
-      rowsSkipped: sum(outputs.map(({ rowsSkipped = 0 }) => rowsSkipped)),
+      rowsSkipped: sum(outputs.map(({ rowsSkipped }) => rowsSkipped)),
       rowsWritten: sum(byStage.at(-1)!.map(({ rowsWritten }) => rowsWritten)),
       tasks: outputs.length,
       localTasks,

@@ -109,7 +109,7 @@ export const decodeResponse: (plain: unknown) => Response = decoder({
     runs: list(record({ partition: count, first: count, count })),
     digest: count,
     rowsRead: count,
-    rowsSkipped: absentOr(count),
+    rowsSkipped: count,
     rowsWritten: count,
     bytes: count,
     spills: count,

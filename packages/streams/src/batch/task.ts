@@ -50,8 +50,7 @@ export interface TaskOutput {
   /** A checksum of all that the attempt wrote. */
   readonly digest: number;
   readonly rowsRead: number;
-  /** Absent from a worker of the previous release. */
-  readonly rowsSkipped?: number;
+  readonly rowsSkipped: number;
   readonly rowsWritten: number;
   readonly bytes: number;
   readonly spills: number;

@@ -21,8 +21,8 @@ export interface Call {
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal;
   readonly stallTimeoutMs: number;
-  /** For a step of a restore, the digest of its backup. */
-  readonly digest?: string | undefined;
+  /** For a step of a restore, the digest of its backup. Throws if the request has none. */
+  digest(): string;
   /** Sends progress or one item of a listing, and resolves when the connection can take more. */
   emit(item: unknown): Promise<void>;
 }

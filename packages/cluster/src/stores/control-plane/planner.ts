@@ -7,7 +7,7 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { configureShards, hasNeedlessRelease, lacksNullElements } from '@ds/raft-store/internal';
+import { configureShards, lacksNullElements } from '@ds/raft-store/internal';
 import { messageOf } from '../../member/polling.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';
@@ -207,8 +207,7 @@ export class Planner {
 function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
   if (!isReady || config === undefined || alteration !== undefined) return false;
   const release = commonRelease(layout);
-  // A planner of the previous release that drops indexes does not lower the release.
-  return release !== undefined && ((config.release ?? 0) < release || hasNeedlessRelease(config));
+  return release !== undefined && (config.release ?? 0) < release;
 }
 
 function isRepairDue(store: StoreRecord, layout: Layout): boolean {

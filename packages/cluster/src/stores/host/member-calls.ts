@@ -17,8 +17,8 @@ export interface MemberReport {
   readonly setAside: readonly string[];
   /** See `MoveProgress`. */
   readonly idleMoves: readonly string[];
-  /** The holds that the member enforces. Absent from the report of the previous release. */
-  readonly holds?: readonly Hold[];
+  /** The holds that the member enforces. */
+  readonly holds: readonly Hold[];
 }
 
 /**
@@ -66,7 +66,7 @@ export class MemberCalls {
     const isEnforcedOn = async (member: string): Promise<boolean> => {
       const [report] = await Promise.allSettled([this.report(member, signal)]);
       if (report.status === 'rejected') return false;
-      return report.value.holds?.some((each) => each.kind === kind && each.name === name) ?? true;
+      return report.value.holds.some((each) => each.kind === kind && each.name === name);
     };
     await parts.node.readIndex({ signal });
     for (const member of this.#host.layout().members) {
