@@ -142,8 +142,8 @@ function inherited(key: string | symbol): unknown {
 }
 
 /**
- * Runs a command, whose assigned objects lack methods such as `hasOwnProperty`. If it fails for want
- * of one, it runs again with them. A logged command may have used one when it first ran.
+ * Runs a command of `apply`, whose assigned objects lack methods such as `hasOwnProperty`. If it fails
+ * for want of one, it runs again with them. A logged command may have used one when it first ran.
  */
 export function withMethodsIfMissed<Result>(run: () => Result): Result {
   methods = 'hidden';
