@@ -42,7 +42,7 @@ export class SharedLogUsers {
     opened.users += 1;
     try {
       await opened.recovered;
-      if (log.isStranded(group)) await log.detach(group);
+      await log.prepare(group);
     } catch (error) {
       await this.#leave(opened);
       throw error;

@@ -30,6 +30,18 @@ export const plantedSharedLogs: readonly PlantedSharedLog[] = [
     patch: { file, find: 'if (this.#stranded.size > 0) this.#copyStranded(log);', replace: '' },
   },
   {
+    name: 'a shared sync resolves without a marker',
+    patch: { file, find: 'this.#marked.has(request.segment.group)', replace: 'true' },
+  },
+  {
+    name: 'a marker is not synced',
+    patch: {
+      file: 'packages/raft/src/log/shared-log-marker.ts',
+      find: '.close();\n  }\n  await fileSystem.syncDirectory(directory);',
+      replace: '.close();\n  }',
+    },
+  },
+  {
     name: 'a new segment is synced through the shared log',
     patch: { file, find: '!segment.needsOwnSync && ', replace: '' },
   },

@@ -3,13 +3,18 @@
  * crashes, fails or fills up at a random call, also during recovery. Or all files of one group
  * start to fail.
  *
- * Invariants: a log that reopens has every entry whose sync has resolved, unless it was compacted; the
- * failure of one group's files stops no other group.
+ * Invariants: a log that reopens has every entry whose sync has resolved, unless it was compacted,
+ * and without the shared log it has them too or refuses to open; the failure of one group's files
+ * stops no other group.
  */
 import assert from 'node:assert/strict';
 import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
+import { readWholeFile } from '@ds/storage/internal';
+import { MemoryFileSystem } from '@ds/storage/memory';
 import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { openRaftLog, type RaftLog } from '../../src/index.ts';
+import { LOCK_NAME } from '../../src/log/log-names.ts';
+import { namesIn } from '../../src/node/markers.ts';
 import { SharedLog } from '../../src/shared-log/shared-log.ts';
 
 const GROUPS = ['x', 'y', 'z'];
@@ -26,11 +31,11 @@ const isAssertionError = (error: unknown): boolean => error instanceof assert.As
 
 export async function runSharedLog(
   seed: number,
-): Promise<{ sharedSyncs: number; faults: number; brokenGroups: number }> {
+): Promise<{ sharedSyncs: number; faults: number; brokenGroups: number; refusals: number }> {
   const random = seededRandom(seed, 'shared log');
   const disk = new SimDisk({ random });
   const acknowledged = new Map(GROUPS.map((group) => [group, 0]));
-  const counts = { sharedSyncs: 0, faults: 0, brokenGroups: 0 };
+  const counts = { sharedSyncs: 0, faults: 0, brokenGroups: 0, refusals: 0 };
   /** The groups that have made all their appends in this life, and closed. */
   const finished = new Set<string>();
 
@@ -61,7 +66,7 @@ export async function runSharedLog(
     const shared = new SharedLog({ ...IDENTITY, fileSystem, directory: '/groups' });
     if (isShared) await shared.recover();
     const runGroup = async (group: string): Promise<void> => {
-      if (shared.isStranded(group)) await shared.detach(group);
+      await shared.prepare(group);
       const own = isShared ? shared.fileSystemOf(group) : fileSystem;
       const log = await openRaftLog({
         ...IDENTITY,
@@ -81,6 +86,27 @@ export async function runSharedLog(
     );
     if (errors.length > 0) throw errors.find(isAssertionError) ?? errors[0];
     await shared.close();
+  }
+
+  /** Opens a copy of each group's log, as an operator might who rescues only that directory. */
+  async function openCopies(): Promise<void> {
+    const source = disk.fileSystem();
+    for (const group of GROUPS) {
+      const directory = `/groups/${group}/log`;
+      const fileSystem = new MemoryFileSystem();
+      fileSystem.mkdir(directory);
+      for (const name of namesIn(source, directory).filter((each) => !each.startsWith(LOCK_NAME))) {
+        const file = fileSystem.open(`${directory}/${name}`, { mode: 'create' });
+        file.write(0, readWholeFile(source, `${directory}/${name}`));
+        file.close();
+      }
+      try {
+        verify(group, await openRaftLog({ ...IDENTITY, fileSystem, directory }));
+      } catch (error) {
+        if (!String(error).includes('shared log')) throw error;
+        counts.refusals += 1;
+      }
+    }
   }
 
   let isClosedCleanly = false;
@@ -115,6 +141,7 @@ export async function runSharedLog(
     }
     disk.onCall(undefined);
     disk.crash(random() < 0.25 ? 'process' : 'random');
+    await openCopies();
   }
   await live(!isClosedCleanly, false);
   return counts;

@@ -8,12 +8,13 @@ simulation(
   {
     seeds: 100,
     minSeeds: 20,
-    evidence(runs: readonly { sharedSyncs: number; faults: number; brokenGroups: number }[]) {
+    evidence(runs: readonly Awaited<ReturnType<typeof runSharedLog>>[]) {
       expect(runs.filter(({ sharedSyncs }) => sharedSyncs > 0).length).toBeGreaterThan(
         runs.length / 2,
       );
       expect(runs.some(({ faults }) => faults > 0)).toBe(true);
       expect(runs.some(({ brokenGroups }) => brokenGroups > 0)).toBe(true);
+      expect(runs.some(({ refusals }) => refusals > 0)).toBe(true);
     },
   },
   (seed) => runSharedLog(seed),
