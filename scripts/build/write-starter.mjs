@@ -12,24 +12,23 @@ const TSCONFIG = {
     strict: true,
     noUncheckedIndexedAccess: true,
     exactOptionalPropertyTypes: true,
-    target: 'es2023',
+    target: 'esnext',
     module: 'nodenext',
     types: ['node'],
-    rewriteRelativeImportExtensions: true,
+    noEmit: true,
+    allowImportingTsExtensions: true,
+    erasableSyntaxOnly: true,
+    verbatimModuleSyntax: true,
     skipLibCheck: true,
-    sourceMap: true,
-    rootDir: '.',
-    outDir: 'dist',
   },
   include: ['src', 'test'],
 };
 
 const SCRIPTS = {
-  build: 'tsc',
-  typecheck: 'tsc --noEmit',
-  start: 'tsc && node --enable-source-maps dist/src/main.js',
-  cluster: 'tsc && node --enable-source-maps dist/src/three-nodes.js',
-  test: 'tsc && node --enable-source-maps dist/test/simulation.js',
+  start: 'node src/main.ts',
+  cluster: 'node src/three-nodes.ts',
+  test: 'tsc && node test/simulation.ts',
+  typecheck: 'tsc',
 };
 
 /**
@@ -66,12 +65,12 @@ export function writeStarter(directory, { kit, template }) {
     devDependencies: {
       ...(!isVendored && { '@ds/sim': `^${version}` }),
       '@types/node': tools['@types/node'],
-      typescript: tools.typescript,
+      typescript: tools['typescript-native'].replace('npm:typescript@', ''),
     },
   };
   write('package.json', json(project));
   write('tsconfig.json', json(TSCONFIG));
-  write('.gitignore', 'node_modules/\ndist/\ndata/\n');
+  write('.gitignore', 'node_modules/\ndata/\n');
 }
 
 function packageName(directory) {

@@ -5,9 +5,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  cpSync,
   existsSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
   rmSync,
   statSync,
@@ -99,14 +99,10 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
   it('the starter serves, with its member on a thread', async (context) => {
     need(program, context);
     const cwd = join(project, runtime, 'starter');
-    const sources = join(ROOT, 'apps/bank/starter/src');
-    for (const name of readdirSync(sources)) {
-      const code = asEsm(readFileSync(join(sources, name), 'utf8')).replaceAll(".ts'", ".js'");
-      write(cwd, name.replace(/ts$/, 'js'), code);
-    }
+    cpSync(join(ROOT, 'apps/bank/starter/src'), cwd, { recursive: true });
     // The starter takes its settings from the environment.
     const flags = args.map((flag) => flag.replace(/(?<=--allow-env)=.*/, ''));
-    await checkService(cwd, [program, ...flags, 'main.js'], 1);
+    await checkService(cwd, [program, ...flags, 'main.ts'], 1);
   });
 
   it('the LSM tree compresses in WebAssembly, and compacts in a thread', async (context) => {

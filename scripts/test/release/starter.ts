@@ -1,4 +1,4 @@
-/** Checks of a project that `ds new` wrote, once it is installed and built. */
+/** Checks of a project that `ds new` wrote, once it is installed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

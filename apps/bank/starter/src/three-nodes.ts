@@ -20,7 +20,7 @@ const children = names.map((SELF, index) => {
   const own = (first: string): string => (first === '0' ? first : String(Number(first) + index));
   const ports = { PORT: own(PORT), ADMIN_PORT: own(ADMIN_PORT) };
   const env = { ...process.env, SELF, KEY, MEMBERS, ADMIN_TOKEN, ...ports };
-  return fork(new URL('main.js', import.meta.url), flags, { env }).on('exit', (code, signal) => {
+  return fork(new URL('main.ts', import.meta.url), flags, { env }).on('exit', (code, signal) => {
     console.log(`${SELF} exited with ${signal ?? code}`);
     if (code) process.exitCode = code;
   });
