@@ -10,7 +10,7 @@ export default function app(entry: Record<string, string>, external: string[] = 
     entry: { ...threadPrograms('.'), ...entry },
     outDir: 'dist',
     format: 'esm',
-    target: 'es2023',
+    target: 'node26',
     platform: 'node',
     outExtension: () => ({ js: '.js' }),
     noExternal: [/./],

@@ -36,34 +36,27 @@ export interface Plan {
 
 export async function openReplay(dataset: Dataset, plan: Plan): Promise<Replay> {
   const directory = mkdtempSync(join(tmpdir(), 'ds-flights-'));
-  const cleanups: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })];
-  const close = async (): Promise<void> => {
-    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-  };
-  try {
-    const [port] = await freePorts(1);
-    const [address, key, token] = [`ws://127.0.0.1:${port}`, randomUUID(), randomUUID()];
-    const members = { a: address };
-    const cluster = await openCluster({
-      name: 'flights',
-      bootstrap: true,
-      directory,
-      self: 'a',
-      members,
-      key,
-      token,
-    });
-    cleanups.push(() => cluster.close());
-    const broker = await openBroker({ journal: cluster.journal });
-    cleanups.push(() => broker.close());
-    const topics = await openTopics(broker);
-    await topics.airports.publish(dataset.airports.map((value) => ({ key: value.code, value })));
-    const env = { FLIGHTS_ADDRESS: address, FLIGHTS_TOKEN: token };
-    return new Replay(dataset, plan, topics, env, close);
-  } catch (error) {
-    await close();
-    throw error;
-  }
+  await using opened = new AsyncDisposableStack();
+  opened.defer(() => rmSync(directory, { recursive: true, force: true }));
+  const [port] = await freePorts(1);
+  const [address, key, token] = [`ws://127.0.0.1:${port}`, randomUUID(), randomUUID()];
+  const members = { a: address };
+  const cluster = await openCluster({
+    name: 'flights',
+    bootstrap: true,
+    directory,
+    self: 'a',
+    members,
+    key,
+    token,
+  });
+  opened.use(cluster);
+  const broker = opened.use(await openBroker({ journal: cluster.journal }));
+  const topics = await openTopics(broker);
+  await topics.airports.publish(dataset.airports.map((value) => ({ key: value.code, value })));
+  const env = { FLIGHTS_ADDRESS: address, FLIGHTS_TOKEN: token };
+  const parts = opened.move();
+  return new Replay(dataset, plan, topics, env, () => parts.disposeAsync());
 }
 
 export class Replay {

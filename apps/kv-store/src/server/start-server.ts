@@ -43,82 +43,78 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const log = new NodeLog({ id: options.id, clock: systemClock, format: options.log });
   fileSystem.mkdir(options.data);
   const lock: Lock = fileSystem.lock(`${options.data}/lock`);
-  const opened: (() => Promise<void> | void)[] = [() => lock.release()];
-  const releaseAll = async (): Promise<void> => {
-    for (const close of opened.reverse()) await close();
+  await using opened = new AsyncDisposableStack();
+  opened.defer(() => lock.release());
+  const certificate = options.certificate && new Certificate(options.certificate, log);
+  opened.defer(() => certificate?.close());
+  opened.defer(watchTokens(options, log));
+  const members = (): readonly string[] => node?.raftStatus().members ?? [];
+  let node: KvNode | undefined;
+  const connections = await openNodeConnections(options, members, log, certificate);
+  const transport = new IsolatingTransport(connections.transport);
+  opened.defer(connections.close);
+  opened.defer(() => transport.close());
+  const unfollow = log.follow(transport);
+  opened.defer(unfollow);
+  node = await openKvNode({
+    self: options.id,
+    members: founding.members,
+    address: connections.address,
+    clusterId: options.cluster,
+    transport,
+    clock: systemClock,
+    fileSystem,
+    directory: options.data,
+    store: { engine: options.engine },
+    quotaBytes: options.quotaBytes,
+    raft: {
+      bootstrap: founding.bootstrap,
+      electionTimeoutMs: options.electionTimeoutMs,
+      heartbeatIntervalMs: Math.min(50, options.electionTimeoutMs / 5),
+      leaseReads: options.leaseReads,
+      snapshotEveryEntries: options.snapshotEntries,
+      compactionTailEntries: Math.min(10_000, Math.floor(options.snapshotEntries / 2)),
+      onProblem: (problem) => log.say('problem', inFlags(problem)),
+    },
+  });
+  opened.defer(() => node.close());
+  checkListener(options, node.raftStatus().members);
+  const urls = new ClientUrls(node);
+  const clients = await openBinaryServer(options, { node, log, certificate, urls });
+  if (clients !== undefined) opened.defer(() => clients.close());
+  const http = await openHttpServer({
+    node,
+    clock: systemClock,
+    ...options.http,
+    certificate,
+    authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.until),
+    facts: () => ({
+      isolated: transport.isolated,
+      pid: process.pid,
+      problems: [...connections.problems(), ...problemOf(node)],
+      directory: urls.directory('http'),
+    }),
+  });
+  opened.defer(urls.exchange({ http: http.url, binary: clients?.url }, connections.address));
+  const parts = opened.move();
+  let closing: Promise<void> | undefined;
+  const close = async (transfer: boolean): Promise<void> => {
+    // Stop accepting connections first; in-flight requests complete during the leadership transfer.
+    const httpClosed = http.close();
+    // The shutdown must not log lost connections.
+    unfollow();
+    await node.close({ transfer });
+    await httpClosed;
+    await parts.disposeAsync();
   };
-  try {
-    const certificate = options.certificate && new Certificate(options.certificate, log);
-    opened.push(() => certificate?.close(), watchTokens(options, log));
-    const members = (): readonly string[] => node?.raftStatus().members ?? [];
-    let node: KvNode | undefined;
-    const connections = await openNodeConnections(options, members, log, certificate);
-    const transport = new IsolatingTransport(connections.transport);
-    opened.push(connections.close, () => transport.close());
-    const unfollow = log.follow(transport);
-    opened.push(unfollow);
-    node = await openKvNode({
-      self: options.id,
-      members: founding.members,
-      address: connections.address,
-      clusterId: options.cluster,
-      transport,
-      clock: systemClock,
-      fileSystem,
-      directory: options.data,
-      store: { engine: options.engine },
-      quotaBytes: options.quotaBytes,
-      raft: {
-        bootstrap: founding.bootstrap,
-        electionTimeoutMs: options.electionTimeoutMs,
-        heartbeatIntervalMs: Math.min(50, options.electionTimeoutMs / 5),
-        leaseReads: options.leaseReads,
-        snapshotEveryEntries: options.snapshotEntries,
-        compactionTailEntries: Math.min(10_000, Math.floor(options.snapshotEntries / 2)),
-        onProblem: (problem) => log.say('problem', inFlags(problem)),
-      },
-    });
-    opened.push(() => node.close());
-    checkListener(options, node.raftStatus().members);
-    const urls = new ClientUrls(node);
-    const clients = await openBinaryServer(options, { node, log, certificate, urls });
-    if (clients !== undefined) opened.push(() => clients.close());
-    const http = await openHttpServer({
-      node,
-      clock: systemClock,
-      ...options.http,
-      certificate,
-      authenticate: tokens && ((token) => tokens.known.ownerOf(token)?.until),
-      facts: () => ({
-        isolated: transport.isolated,
-        pid: process.pid,
-        problems: [...connections.problems(), ...problemOf(node)],
-        directory: urls.directory('http'),
-      }),
-    });
-    opened.push(urls.exchange({ http: http.url, binary: clients?.url }, connections.address));
-    let closing: Promise<void> | undefined;
-    const close = async (transfer: boolean): Promise<void> => {
-      // Stop accepting connections first; in-flight requests complete during the leadership transfer.
-      const httpClosed = http.close();
-      // The shutdown must not log lost connections.
-      unfollow();
-      await node.close({ transfer });
-      await httpClosed;
-      await releaseAll();
-    };
-    return {
-      url: http.url,
-      binaryUrl: clients?.url,
-      peerAddress: options.listen === undefined ? '' : `nodes at ${shownAddress(options.listen)}, `,
-      node,
-      transport,
-      close: ({ transfer = true } = {}) => (closing ??= close(transfer)),
-    };
-  } catch (error) {
-    await releaseAll();
-    throw error;
-  }
+  return {
+    url: http.url,
+    binaryUrl: clients?.url,
+    peerAddress: options.listen === undefined ? '' : `nodes at ${shownAddress(options.listen)}, `,
+    node,
+    transport,
+    close: ({ transfer = true } = {}) => (closing ??= close(transfer)),
+  };
 }
 
 /** A member of a multi-node cluster without a peer listener would never find a leader. */
