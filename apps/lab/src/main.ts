@@ -4,8 +4,8 @@
  * shows the planted bug. See `@ds/demo` for the other exit codes.
  */
 import { fileURLToPath } from 'node:url';
+import { styleText } from 'node:util';
 import { type DemoOptions, PageServer, runDemo, type Terminal } from '@ds/demo';
-import colors from 'picocolors';
 import { SCENARIO_IDS } from './catalog.ts';
 import { runLab } from './lab.ts';
 import { formatLink, LinkError, type Plan, parseLink } from './link.ts';
@@ -31,7 +31,9 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
     link = options.link === undefined ? undefined : parseLink(options.link);
   } catch (error) {
     if (!(error instanceof LinkError)) throw error;
-    process.stderr.write(`${colors.red('The link is malformed:')} ${error.message}.\n`);
+    process.stderr.write(
+      `${styleText('red', 'The link is malformed:', { stream: process.stderr })} ${error.message}.\n`,
+    );
     return 2;
   }
   if (options.headless) {
@@ -41,7 +43,7 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   const directory = fileURLToPath(new URL('./web', import.meta.url));
   const page = await PageServer.listen({ directory, port: options.port, obey: () => undefined });
   const url = page.url + (link ? formatLink(link) : '');
-  terminal.say(`The lab is open: ${colors.bold(colors.cyan(url))}\nPress Ctrl-C to stop.`);
+  terminal.say(`The lab is open: ${styleText(['bold', 'cyan'], url)}\nPress Ctrl-C to stop.`);
   await terminal.interrupted;
   await page.close();
   return 0;
@@ -58,12 +60,12 @@ async function runHeadless(
     const { recording, hunt } = await runLab(given, () => signal.throwIfAborted());
     const { plan, checks, events, traceHash } = recording;
     const link = formatLink({ plan });
-    say(`${colors.bold(plan.scenario)}: ${events} events, trace hash ${traceHash}`);
+    say(`${styleText('bold', plan.scenario)}: ${events} events, trace hash ${traceHash}`);
     if (hunt) say(`  Found the planted bug in ${hunt.seeds} seeds, shrunk in ${hunt.runs} runs.`);
     for (const { property, holds, detail } of checks) {
-      say(`  ${holds ? colors.green('✓') : colors.red('✗')} ${property}: ${detail}`);
+      say(`  ${holds ? styleText('green', '✓') : styleText('red', '✗')} ${property}: ${detail}`);
     }
-    say(colors.dim(`  ${link}`));
+    say(styleText('dim', `  ${link}`));
     const isExpected = isViolated(recording) === (hunt !== undefined);
     runs.push({ scenario: plan.scenario, link, events, traceHash, checks, isExpected });
   }

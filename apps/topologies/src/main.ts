@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { styleText } from 'node:util';
 /**
  * Entry point of `npm run demo -- topologies`.
  *
@@ -6,7 +7,6 @@
  * declares. `@ds/demo` defines the others.
  */
 import { type DemoOptions, runDemo, type Terminal } from '@ds/demo';
-import colors from 'picocolors';
 import { type AnomalyResult, findAnomalyViolations, runAnomalies } from './bank/anomalies.ts';
 import { describeLedger, totalOf } from './bank/ledger.ts';
 import { Comparison } from './comparison.ts';
@@ -58,7 +58,7 @@ async function run(
   await new InteractiveDemo(comparison, anomalies).run({
     port: options.port,
     signal,
-    onListening: (url) => say(`Live view: ${colors.bold(colors.cyan(url))}`),
+    onListening: (url) => say(`Live view: ${styleText(['bold', 'cyan'], url)}`),
     onMeasured(results) {
       print(results);
       say('The demo keeps running: inject your own faults on the page. Press Ctrl-C to stop.');
@@ -70,15 +70,17 @@ async function run(
 /** Reports an invalid option, and returns the exit code. */
 function reject(option: string, choices: string, value: string | undefined): number {
   const problem = `--${option} must be one of ${choices}, got '${value}'.`;
-  process.stderr.write(`${colors.red('The demo failed:')} ${problem}\n`);
+  process.stderr.write(
+    `${styleText('red', 'The demo failed:', { stream: process.stderr })} ${problem}\n`,
+  );
   return 2;
 }
 
 function summary(results: readonly Result[], anomalies: readonly AnomalyResult[]): string[] {
   const broken = results.flatMap(({ topology, violations }) =>
-    violations.map((violation) => colors.red(`${topology} broke a guarantee: ${violation}`)),
+    violations.map((violation) => styleText('red', `${topology} broke a guarantee: ${violation}`)),
   );
-  broken.push(...findAnomalyViolations(anomalies).map((violation) => colors.red(violation)));
+  broken.push(...findAnomalyViolations(anomalies).map((violation) => styleText('red', violation)));
   const banks = results.flatMap(({ topology, bank }) =>
     bank
       ? [`Bank on ${topology}: final total ${totalOf(bank.statement)}; ${describeLedger(bank)}`, '']
@@ -88,12 +90,12 @@ function summary(results: readonly Result[], anomalies: readonly AnomalyResult[]
     '',
     ...formatTable(results),
     '',
-    ...COLUMNS.map(({ heading, meaning }) => colors.dim(`${heading.padEnd(12)} ${meaning}`)),
+    ...COLUMNS.map(({ heading, meaning }) => styleText('dim', `${heading.padEnd(12)} ${meaning}`)),
     '',
     ...banks,
     ...formatAnomalies(anomalies),
     '',
-    ...(broken.length > 0 ? broken : [colors.green('Every declared guarantee held.')]),
+    ...(broken.length > 0 ? broken : [styleText('green', 'Every declared guarantee held.')]),
   ];
 }
 

@@ -4,8 +4,9 @@
  * Exit codes: the result of `run`; 1 if the demo failed; 2 for invalid options; 129, 130 or 143 if
  * `run` threw after SIGHUP, SIGINT or SIGTERM.
  */
+
+import { styleText } from 'node:util';
 import { createProgram, integerFrom, UsageError } from '@ds/internal/command';
-import colors from 'picocolors';
 import { DemoError, explain } from './demo-error.ts';
 
 /** A boolean flag, a string, or an integer within an inclusive range. */
@@ -118,7 +119,10 @@ function sentenceOf({ message, reason }: UsageError): string {
 function fail(error: unknown, exitCode: number): number {
   const known = explain(error);
   const text = known?.message ?? (error instanceof Error ? error.stack : String(error));
-  process.stderr.write(`${colors.red('The demo failed:')} ${text}\n`);
-  for (const line of known?.output ?? []) process.stderr.write(colors.dim(`    ${line}\n`));
+  process.stderr.write(
+    `${styleText('red', 'The demo failed:', { stream: process.stderr })} ${text}\n`,
+  );
+  for (const line of known?.output ?? [])
+    process.stderr.write(styleText('dim', `    ${line}\n`, { stream: process.stderr }));
   return exitCode;
 }

@@ -6,8 +6,8 @@
  * defines the others.
  */
 import { fileURLToPath } from 'node:url';
+import { styleText } from 'node:util';
 import { type DemoOptions, type PageServer, runDemo, type Terminal } from '@ds/demo';
-import colors from 'picocolors';
 import { openPage } from './page.ts';
 import { DemoProcesses } from './processes.ts';
 import { Sampler } from './sampler.ts';
@@ -34,8 +34,8 @@ async function run(options: DemoOptions, { say, signal, interrupted }: Terminal)
     await demo.open();
     sampler = new Sampler(demo);
     page = await openPage({ demo, sampler, directory, port: options.port });
-    say(`Live view: ${colors.bold(colors.cyan(page.url))}`);
-    const tell = (line: string): void => say(`${colors.green('*')} ${line}`);
+    say(`Live view: ${styleText(['bold', 'cyan'], page.url)}`);
+    const tell = (line: string): void => say(`${styleText('green', '*')} ${line}`);
     const result = await runScenario(demo, tell, signal);
     for (const line of told(result)) say(line);
     if (options.json) process.stdout.write(`${JSON.stringify(result)}\n`);
@@ -66,8 +66,8 @@ function told(result: Result): string[] {
     `  p99 latency of good callers: ${alone} ms alone, ${abuse} ms under abuse.`,
     '',
     result.isFair
-      ? colors.green('Every caller got the throughput of its plan.')
-      : colors.red('A caller did not get the throughput of its plan.'),
+      ? styleText('green', 'Every caller got the throughput of its plan.')
+      : styleText('red', 'A caller did not get the throughput of its plan.'),
   ];
 }
 

@@ -2,26 +2,26 @@
  * The demo's terminal output: introduction, live events and summary. It assumes no knowledge of
  * Raft.
  */
-import pc from 'picocolors';
+import { styleText } from 'node:util';
 import type { Outcome } from './outcome.ts';
 import { ProgressBar } from './progress-bar.ts';
 import type { DemoEvent, EventKind } from './state.ts';
 import type { Supervisor } from './supervisor.ts';
 
 const SIGNS: Record<EventKind, string> = {
-  note: pc.dim('·'),
-  kill: pc.red('✗'),
-  cut: pc.yellow('✂'),
-  restart: pc.blue('↻'),
-  rejoin: pc.blue('↻'),
-  join: pc.blue('+'),
-  joined: pc.green('✓'),
-  left: pc.yellow('−'),
-  'caught-up': pc.green('✓'),
-  leader: pc.cyan('★'),
-  resumed: pc.green('▶'),
-  verified: pc.green('✓'),
-  trouble: pc.red('!'),
+  note: styleText('dim', '·'),
+  kill: styleText('red', '✗'),
+  cut: styleText('yellow', '✂'),
+  restart: styleText('blue', '↻'),
+  rejoin: styleText('blue', '↻'),
+  join: styleText('blue', '+'),
+  joined: styleText('green', '✓'),
+  left: styleText('yellow', '−'),
+  'caught-up': styleText('green', '✓'),
+  leader: styleText('cyan', '★'),
+  resumed: styleText('green', '▶'),
+  verified: styleText('green', '✓'),
+  trouble: styleText('red', '!'),
 };
 
 export class Narration {
@@ -36,17 +36,24 @@ export class Narration {
   opening(records: number, source: string, licence: string): void {
     const count = records.toLocaleString('en');
     this.#say('');
-    this.#say(`  ${pc.bold('A key-value store that survives kill -9')}`);
+    this.#say(`  ${styleText('bold', 'A key-value store that survives kill -9')}`);
     this.#say(
-      pc.dim(`  Three nodes run as three processes, each with a replica on this disk. A write`),
+      styleText(
+        'dim',
+        `  Three nodes run as three processes, each with a replica on this disk. A write`,
+      ),
     );
-    this.#say(pc.dim(`  is acknowledged once two of them have synced it. The demo imports`));
-    this.#say(pc.dim(`  ${count} ${source} (${licence}) while it kills, adds and removes nodes.`));
+    this.#say(
+      styleText('dim', `  is acknowledged once two of them have synced it. The demo imports`),
+    );
+    this.#say(
+      styleText('dim', `  ${count} ${source} (${licence}) while it kills, adds and removes nodes.`),
+    );
     this.#say('');
   }
 
   dashboard(url: string): void {
-    this.#say(`  Dashboard  ${pc.bold(pc.cyan(url))}`);
+    this.#say(`  Dashboard  ${styleText(['bold', 'cyan'], url)}`);
     this.#say('');
   }
 
@@ -76,8 +83,8 @@ export class Narration {
     const { records, lost, wrong, elections } = outcome;
     const fine = lost === 0 && wrong === 0;
     const verdict = fine
-      ? pc.green(pc.bold('Nothing was lost.'))
-      : pc.red(pc.bold(`${lost} records lost, ${wrong} wrong.`));
+      ? styleText(['green', 'bold'], 'Nothing was lost.')
+      : styleText(['red', 'bold'], `${lost} records lost, ${wrong} wrong.`);
     this.#say('');
     this.#say(
       `  ${verdict} Every record was read back from every node: ${number(records)} records,`,
@@ -107,8 +114,10 @@ export class Narration {
   }
 
   staying(url: string): void {
-    this.#say(`  The cluster is still running: open ${pc.bold(pc.cyan(url))} and kill a node.`);
-    this.#say(pc.dim(`  Ctrl-C stops all nodes and cleans up.`));
+    this.#say(
+      `  The cluster is still running: open ${styleText(['bold', 'cyan'], url)} and kill a node.`,
+    );
+    this.#say(styleText('dim', `  Ctrl-C stops all nodes and cleans up.`));
     this.#say('');
   }
 
@@ -118,7 +127,7 @@ export class Narration {
   }
 
   #row(name: string, text: string): void {
-    this.#say(`  ${pc.dim(name.padEnd(14))} ${text}`);
+    this.#say(`  ${styleText('dim', name.padEnd(14))} ${text}`);
   }
 
   #say(text: string): void {
@@ -128,7 +137,7 @@ export class Narration {
 
 function eventLine({ atMs, kind, text }: DemoEvent): string {
   const at = (atMs / 1_000).toFixed(1).padStart(6);
-  return `${pc.dim(`${at}s`)} ${SIGNS[kind]} ${text}`;
+  return `${styleText('dim', `${at}s`)} ${SIGNS[kind]} ${text}`;
 }
 
 function number(value: number): string {

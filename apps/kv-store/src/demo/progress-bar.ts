@@ -2,7 +2,7 @@
  * A progress bar redrawn in place below the permanent output. Without a terminal it prints a line
  * for every 10%.
  */
-import pc from 'picocolors';
+import { styleText } from 'node:util';
 
 const BAR_WIDTH = 32;
 
@@ -26,9 +26,10 @@ export class ProgressBar {
       return;
     }
     const full = Math.round(share * BAR_WIDTH);
-    const bar = pc.cyan('━'.repeat(full)) + pc.dim('━'.repeat(BAR_WIDTH - full));
+    const bar =
+      styleText('cyan', '━'.repeat(full)) + styleText('dim', '━'.repeat(BAR_WIDTH - full));
     const plain = `  ${label} ${'━'.repeat(BAR_WIDTH)} ${count}  ${detail}`;
-    const tail = plain.length < (this.#out.columns ?? 80) ? `  ${pc.dim(detail)}` : '';
+    const tail = plain.length < (this.#out.columns ?? 80) ? `  ${styleText('dim', detail)}` : '';
     this.#draw(`  ${label} ${bar} ${count}${tail}`);
   }
 

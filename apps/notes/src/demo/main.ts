@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { styleText } from 'node:util';
 import { runDemo, type Terminal } from '@ds/demo';
-import colors from 'picocolors';
 import { type Notes, openNotes } from '../open-notes.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
 import { runScenario } from './scenario.ts';
@@ -36,9 +36,9 @@ async function stay({ port }: Options, path: string, terminal: Terminal): Promis
   const notes = await open(path, port, fail);
   try {
     const { say } = terminal;
-    say(`Notes app: ${colors.bold(colors.cyan(notes.url))}`);
+    say(`Notes app: ${styleText(['bold', 'cyan'], notes.url)}`);
     say('Open it in two windows, and write in both. Kill your server while you type.');
-    say(colors.dim('Press Ctrl-C to stop.'));
+    say(styleText('dim', 'Press Ctrl-C to stop.'));
     await Promise.race([terminal.interrupted, broken]);
     return 0;
   } finally {
@@ -53,14 +53,14 @@ async function headless(options: Options, path: string, terminal: Terminal): Pro
   const failures: string[] = [];
   const result = await runScenario({
     open: () => open(path, options.port, (error) => failures.push(String(error))),
-    tell: (step) => say(`${colors.green('*')} ${step}`),
+    tell: (step) => say(`${styleText('green', '*')} ${step}`),
     pictures,
     signal,
   });
   const complaints = [...result.complaints, ...failures];
-  for (const complaint of complaints) say(`${colors.red('!')} ${complaint}`);
+  for (const complaint of complaints) say(`${styleText('red', '!')} ${complaint}`);
   const good = result.survivedRestart && complaints.length === 0;
-  say(good ? colors.green('Nothing was lost.') : colors.red('The demo failed.'));
+  say(good ? styleText('green', 'Nothing was lost.') : styleText('red', 'The demo failed.'));
   if (options.json) process.stdout.write(`${JSON.stringify({ ...result, complaints, good })}\n`);
   return good ? 0 : 1;
 }
