@@ -92,10 +92,8 @@ const lifetimes = /* @__PURE__ */ sharedByCopies(
 );
 
 function lifetimeOf({ store, name }: IndexOptions): Lifetime {
-  const byName = lifetimes.get(store) ?? new Map<string, Lifetime>();
-  const lifetime = byName.get(name) ?? { isDropped: false, isFollowing: false };
-  lifetimes.set(store, byName.set(name, lifetime));
-  return lifetime;
+  const byName = lifetimes.getOrInsert(store, new Map());
+  return byName.getOrInsert(name, { isDropped: false, isFollowing: false });
 }
 
 export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> {

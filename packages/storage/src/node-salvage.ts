@@ -1,6 +1,5 @@
 /** The `salvage DIRECTORY TARGET` command line of the engines. */
 import { inspect } from 'node:util';
-import { toHex } from '@ds/internal';
 import type { SalvageReport } from './engine/salvage-report.ts';
 import { printLines, reportFailure } from './node-inspect.ts';
 import type { Key } from './typed/keys.ts';
@@ -57,7 +56,7 @@ function* describe(
 
 /** Never shortened, because neighbouring keys often differ only at their ends. */
 function showBound(stored: Uint8Array, typed: Key | undefined): string {
-  if (typed === undefined) return `0x${toHex(stored)}`;
+  if (typed === undefined) return `0x${stored.toHex()}`;
   const unlimited = {
     breakLength: Number.POSITIVE_INFINITY,
     maxArrayLength: null,

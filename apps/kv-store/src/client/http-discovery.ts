@@ -53,13 +53,11 @@ export class EndpointDiscovery {
 
   /** @throws {ConnectionError} unless `endpoint` was given or belongs to the followed cluster. */
   async verify(endpoint: string): Promise<void> {
-    let check = this.#verified.get(endpoint);
-    if (check === undefined) {
-      check = this.#ask(this.#checks, endpoint).then(
+    const check = this.#verified.getOrInsertComputed(endpoint, () =>
+      this.#ask(this.#checks, endpoint).then(
         (report) => report !== undefined && report.cluster === this.#cluster,
-      );
-      this.#verified.set(endpoint, check);
-    }
+      ),
+    );
     if (await check) return;
     this.distrust(endpoint);
     const text = `the discovered node ${endpoint} is unreachable or belongs to another cluster`;

@@ -22,13 +22,11 @@ interface Generations {
 const byCluster = sharedByCopies('cluster/reloads', () => new WeakMap<object, Generations>());
 
 function generationsOf(cluster: object): Generations {
-  const generations = byCluster.get(cluster) ?? {
+  return byCluster.getOrInsertComputed(cluster, () => ({
     current: 0,
     byName: new Map(),
     queues: new WeakSet(),
-  };
-  byCluster.set(cluster, generations);
-  return generations;
+  }));
 }
 
 export function noteReload(cluster: object): void {

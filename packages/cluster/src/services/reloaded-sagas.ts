@@ -38,8 +38,7 @@ export function openOrShareSagas(
 ): Promise<Sagas<never>> {
   const { journal } = cluster;
   const { clock, random, onProblem } = context;
-  const slot = slots.get(journal) ?? { lastTurn: Promise.resolve() };
-  slots.set(journal, slot);
+  const slot = slots.getOrInsertComputed(journal, () => ({ lastTurn: Promise.resolve() }));
   return inTurn(slot, async () => {
     const { open } = slot;
     // A module that is evaluated once and opens its sagas twice gets the error of `openSagas`.

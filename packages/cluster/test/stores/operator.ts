@@ -48,6 +48,9 @@ export class Operator {
     const cluster = await this.#cluster.member(this.id);
     const { clock } = (await storeHostOf(cluster)).parts;
     const emit = async (item: unknown) => void this.progress.push(item as Progress);
-    return { cluster, clock, signal, stallTimeoutMs: this.#stallTimeoutMs, emit };
+    const digest = (): never => {
+      throw new Error('this operator restores nothing');
+    };
+    return { cluster, clock, signal, stallTimeoutMs: this.#stallTimeoutMs, emit, digest };
   }
 }

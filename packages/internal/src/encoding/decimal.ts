@@ -11,8 +11,7 @@ export function decimalText(unscaled: bigint, scale: number): string {
 export function signedBigEndian(bytes: Uint8Array): bigint {
   if (bytes.length > 32) {
     // Shifting once per byte would take quadratic time.
-    const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-    return BigInt.asIntN(8 * bytes.length, BigInt(`0x${hex}`));
+    return BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toHex()}`));
   }
   let value = 0n;
   for (const byte of bytes) value = (value << 8n) | BigInt(byte);

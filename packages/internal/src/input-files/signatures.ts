@@ -24,9 +24,7 @@ const SIGNATURES: readonly (readonly [name: string, hex: RegExp, words: string])
 ];
 
 export function containerOf(head: Uint8Array): Container | undefined {
-  const hex = Array.from(head.subarray(0, SIGNATURE_BYTES), (byte) =>
-    byte.toString(16).padStart(2, '0'),
-  ).join('');
+  const hex = head.subarray(0, SIGNATURE_BYTES).toHex();
   const found = SIGNATURES.find(([, pattern]) => pattern.test(hex));
   return found && { name: found[0], words: found[2] };
 }

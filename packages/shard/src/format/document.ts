@@ -1,7 +1,7 @@
 /** The encoding of the map, identities and ownership keys: JSON with a header and a checksum. */
-import { crc32, toHex } from '@ds/internal';
+import { crc32 } from '@ds/internal';
 import { corrupt } from './envelope.ts';
-import { fromHex, startsWith, toBytes, toText } from './keys.ts';
+import { startsWith, toBytes, toText } from './keys.ts';
 
 const FORMAT_VERSION = 1;
 
@@ -14,7 +14,7 @@ export function encodeDocument(kind: string, fields: object): Uint8Array {
   const json = JSON.stringify(fields, function (this: Record<string, unknown>, name, value) {
     // A Buffer has been through its toJSON() by now, so look at the original.
     const original = this[name];
-    return original instanceof Uint8Array ? { $hex: toHex(original) } : value;
+    return original instanceof Uint8Array ? { $hex: original.toHex() } : value;
   });
   return toBytes(kind, header(kind, toBytes(kind, json)) + json);
 }
@@ -37,7 +37,7 @@ export function decodeDocument<T>(
       throw new RangeError('wrong header or checksum');
     }
     const fields: T = JSON.parse(toText(json), (_, value) =>
-      typeof value?.$hex === 'string' ? fromHex(value.$hex) : value,
+      typeof value?.$hex === 'string' ? Uint8Array.fromHex(value.$hex) : value,
     );
     if (!isValid(fields)) throw new RangeError('invalid fields');
     return fields;

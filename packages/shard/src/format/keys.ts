@@ -65,11 +65,6 @@ export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
   return true;
 }
 
-export function fromHex(hex: string): Uint8Array {
-  if (hex.length % 2 !== 0 || /[^0-9a-f]/.test(hex)) throw new RangeError('malformed hex');
-  return new Uint8Array(hex.length / 2).map((_, i) => Number.parseInt(hex.substr(2 * i, 2), 16));
-}
-
 export function toText(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }

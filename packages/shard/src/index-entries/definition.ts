@@ -9,7 +9,6 @@ import {
   required,
   show,
   syncFunction,
-  toHex,
   word,
 } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
@@ -86,7 +85,7 @@ export function indexKeysOf(
     if (!Array.isArray(keys)) throw new TypeError(`keys() must return an array, got ${show(keys)}`);
     const encoded = Array.from(keys, encodeIndexKey);
     if (encoded.length < 2) return encoded;
-    return [...new Map(encoded.map((bytes) => [toHex(bytes), bytes])).values()];
+    return [...new Map(encoded.map((bytes) => [bytes.toHex(), bytes])).values()];
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : show(cause);
     const message = `the function of index '${name}' failed for key ${showKey(key)}: ${reason}; correct the value or the function`;

@@ -10,7 +10,7 @@
  * Each index has `BUCKETS` stamps per shard. The first part of the index key chooses the stamp, so
  * that most writes do not disturb a query for one value.
  */
-import { crc32, toHex } from '@ds/internal';
+import { crc32 } from '@ds/internal';
 import type { Write } from '@ds/kv';
 import { concat, startsWith, toBytes } from '../format/keys.ts';
 import { systemKey } from '../format/layout.ts';
@@ -55,8 +55,8 @@ export async function stampRemovals(
     const [indexId, firstPart] = decodeIndexKey(key, ENTRIES.length).parts;
     const stamp = stampKey(Number(indexId), firstPart);
     const value = toBytes('the stamp', `${crc32(key)}/${replaced}`);
-    if (!stamps.has(toHex(stamp))) bytes += stamp.length + value.length;
-    stamps.set(toHex(stamp), { type: 'put', key: stamp, value });
+    if (!stamps.has(stamp.toHex())) bytes += stamp.length + value.length;
+    stamps.set(stamp.toHex(), { type: 'put', key: stamp, value });
   }
   if (stamps.size === 0) return batch;
   if (batch.length + stamps.size <= limits.maxBatchWrites && bytes <= limits.maxBatchBytes) {

@@ -8,7 +8,6 @@
  * `@ds/txn` reserves.
  */
 
-import { toHex } from '@ds/internal';
 import { type Committed, isReservedKey, peekStored, readThrough } from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import type { StoredRecord } from '../format/envelope.ts';
@@ -43,7 +42,7 @@ export function storedIndexKeys(
   const add = (each: Uint8Array | undefined, mayFail: boolean, side?: 'before' | 'after'): void => {
     try {
       for (const indexKey of each ? indexKeysOf(name, definition, each, key) : []) {
-        const id = toHex(indexKey);
+        const id = indexKey.toHex();
         keys.set(id, { indexKey, side: keys.has(id) ? undefined : side });
       }
     } catch (error) {

@@ -4,7 +4,6 @@
  * the record, the value says whether only the old or only the new record has the entry.
  */
 
-import { toHex } from '@ds/internal';
 import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { Committed } from '@ds/kv/internal';
 import { ShardError } from '../errors.ts';
@@ -149,7 +148,7 @@ export class LocalIndexes implements IndexDriver {
     const keys = new Map<string, Uint8Array>();
     const report = (kind: 'missing' | 'extra', count: number, key: Uint8Array): void => {
       counts[kind] += count;
-      if (count > 0 && keys.size < MAX_REPORTED_KEYS) keys.set(toHex(key), key.slice());
+      if (count > 0 && keys.size < MAX_REPORTED_KEYS) keys.set(key.toHex(), key.slice());
     };
     for await (const { shard, records } of recordPages(router, call)) {
       const live = records.filter(({ value }) => value);
@@ -171,7 +170,7 @@ export class LocalIndexes implements IndexDriver {
     let shared = 0;
     for await (const [, key] of duplicates(router, index, call)) {
       shared += 1;
-      if (keys.size < MAX_REPORTED_KEYS) keys.set(toHex(key), key.slice());
+      if (keys.size < MAX_REPORTED_KEYS) keys.set(key.toHex(), key.slice());
     }
     assertReady(router.map, index);
     return {

@@ -9,7 +9,6 @@
  * And it searches for duplicates among the records that are older than the index.
  */
 import { sleep } from '@ds/clock';
-import { toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { peekStored } from '@ds/kv/internal';
 import { compare, showKey, successor } from '../format/keys.ts';
@@ -114,7 +113,7 @@ async function shareKey(
       const found = await readCommitted(router, hit.placed, call);
       if (found?.isPending) continue;
       const keys = storedIndexKeys(name, definition, found?.value, hit.key);
-      return keys.has(toHex(indexKeyOf(hit))) ? found!.version : undefined;
+      return keys.has(indexKeyOf(hit).toHex()) ? found!.version : undefined;
     }
     const message = `transactions kept ${showKey(hit.key)} undecided for ${options.timeoutMs} ms; call recover() of @ds/txn, and retry`;
     throw new KvError('KV_UNAVAILABLE', message, { key: hit.key });

@@ -16,7 +16,6 @@
  * which was read earlier has lost data.
  */
 
-import { toHex } from '@ds/internal';
 import { type Kv, scan, type Version } from '@ds/kv';
 import { Refusal, ShardError } from '../errors.ts';
 import { decodeDocument, encodeDocument, isCount } from '../format/document.ts';
@@ -105,7 +104,7 @@ export async function readOwnership(
   signal: AbortSignal | undefined,
 ): Promise<Map<string, Ownership>> {
   const entries = await readAll(kv, systemKey('ownership'), signal);
-  return new Map(entries.map(({ key, value }) => [toHex(key), decodeOwnership(value)]));
+  return new Map(entries.map(({ key, value }) => [key.toHex(), decodeOwnership(value)]));
 }
 
 export function lockKey({ storeId }: Pick<ShardMap, 'storeId'>): Uint8Array {
@@ -151,7 +150,7 @@ export function agreesWithMap(
   return (
     ranges.length === held.size &&
     ranges.every((range) => {
-      const ownership = held.get(toHex(ownershipKey(range.id)));
+      const ownership = held.get(ownershipKey(range.id).toHex());
       return ownership?.state === 'serving' && isSameSpan(ownership, range);
     })
   );

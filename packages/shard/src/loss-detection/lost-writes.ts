@@ -3,7 +3,6 @@
  * shard also keeps the records that it held outside its ranges, which are said to be set aside.
  */
 
-import { toHex } from '@ds/internal';
 import { type Entry, type Kv, scan } from '@ds/kv';
 import { corrupt, decodeEnvelope } from '../format/envelope.ts';
 import { compare, compareEnds, concat, type Span, showKey, toBytes } from '../format/keys.ts';
@@ -96,7 +95,7 @@ export function withLosses(listed: readonly Loss[] | undefined, added: readonly 
 }
 
 function idOf({ start, end, shard, extent }: Loss): string {
-  return JSON.stringify([toHex(start), end && toHex(end), shard, extent]);
+  return JSON.stringify([start.toHex(), end?.toHex(), shard, extent]);
 }
 
 /** Some losses, for a message. */

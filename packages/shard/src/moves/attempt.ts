@@ -13,7 +13,7 @@
  * the write was applied, because the new lock stops the write from being applied later.
  */
 import { deadline } from '@ds/clock';
-import { orAborted, toHex } from '@ds/internal';
+import { orAborted } from '@ds/internal';
 import type { Bounds, Entry, Fence, Kv } from '@ds/kv';
 import { hasCode } from '../errors.ts';
 import { encodeDocument } from '../format/document.ts';
@@ -269,12 +269,12 @@ export class Attempt {
   /** Makes the shard's ownership keys equal its ranges, and rewrites those before `minEpoch`. */
   async sync(id: string, minEpoch = 0): Promise<void> {
     const ranges = rangesOfShard(this.map, id);
-    const missing = new Map(ranges.map((range) => [toHex(ownershipKey(range.id)), range]));
+    const missing = new Map(ranges.map((range) => [ownershipKey(range.id).toHex(), range]));
     const obsolete: Change[] = [];
     const start = systemKey('ownership');
     for await (const page of this.pages(id, { start, end: prefixEnd(start) })) {
       for (const { key, value } of page) {
-        const range = missing.get(toHex(key));
+        const range = missing.get(key.toHex());
         const held = decodeOwnership(value);
         if (!range) obsolete.push({ type: 'delete', key });
         else if (held.state === 'serving' && held.epoch >= minEpoch && isSameSpan(held, range)) {
@@ -282,7 +282,7 @@ export class Attempt {
           // key would block its range forever. Its epoch is recent enough: an older one would admit
           // routers that do not know of a new index. And its span matches the map: another span is
           // left from a move that did not finish.
-          missing.delete(toHex(key));
+          missing.delete(key.toHex());
         }
       }
     }

@@ -11,7 +11,7 @@
 import { argument, flag, object } from '@ds/internal';
 import { expectGuarantees, type Kv, scan, type Version } from '@ds/kv';
 import { hasCode, ShardError } from '../errors.ts';
-import { compare, fromHex, intersect, type Span, subtract, toText } from '../format/keys.ts';
+import { compare, intersect, type Span, subtract, toText } from '../format/keys.ts';
 import { DATA_START, Layout } from '../format/layout.ts';
 import { encodeMap, type Loss, mapKey, rangesOfShard, type ShardMap } from '../format/map.ts';
 import type { Identity, Ownership } from '../format/ownership.ts';
@@ -220,7 +220,7 @@ async function rebuildMovable(
     nextId = Math.max(nextId, identity?.number ?? 0);
     for (const [key, ownership] of await readOwnership(kv, undefined)) {
       epoch = Math.max(epoch, ownership.epoch);
-      nextId = Math.max(nextId, Number(toText(fromHex(key).subarray(2))));
+      nextId = Math.max(nextId, Number(toText(Uint8Array.fromHex(key).subarray(2))));
       if (ownership.state === 'serving') held.push({ ...ownership, shard: id });
     }
   }

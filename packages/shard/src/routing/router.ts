@@ -672,9 +672,7 @@ function reaches(span: Span, end: Uint8Array | undefined): boolean {
 
 /** Starts a task unless one of the same key is in progress. */
 function shared<K, T>(tasks: Map<K, Promise<T>>, key: K, start: () => Promise<T>): Promise<T> {
-  const task = tasks.get(key) ?? start().finally(() => tasks.delete(key));
-  tasks.set(key, task);
-  return task;
+  return tasks.getOrInsertComputed(key, () => start().finally(() => tasks.delete(key)));
 }
 
 /** Whether a default read sees every default write, so that a missing identity is conclusive. */

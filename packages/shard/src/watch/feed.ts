@@ -8,7 +8,7 @@
  * watcher falls behind in the shards' own watches, which coalesce or reset.
  */
 import { sleep } from '@ds/clock';
-import { eitherSignal, offAbort, onAbort, toHex } from '@ds/internal';
+import { eitherSignal, offAbort, onAbort } from '@ds/internal';
 import { type KeyChange, KvError, scan } from '@ds/kv';
 import { isDocument } from '../format/document.ts';
 import { decodeRecord } from '../format/envelope.ts';
@@ -120,7 +120,7 @@ export class Feed {
   }
 
   add(hint: Hint): void {
-    const id = toHex(hint.placed);
+    const id = hint.placed.toHex();
     // This key is already waiting. The two reports may come from different shards, in any order, so
     // neither version is known to be the latest. Dropping the version makes the watcher read the
     // key.

@@ -9,10 +9,9 @@
  * hinted again. Cost: one read per yielded change. With a fixed map the shards' changes pass through.
  */
 import { sleep } from '@ds/clock';
-import { toHex } from '@ds/internal';
 import type { Change, KeyChange, PageRequest, Version } from '@ds/kv';
 import { hasCode } from '../errors.ts';
-import { fromHex, prefixEnd, successor } from '../format/keys.ts';
+import { prefixEnd, successor } from '../format/keys.ts';
 import { readRecord } from '../routing/reads.ts';
 import type { Router } from '../routing/router.ts';
 import { range } from '../routing/scan.ts';
@@ -64,7 +63,7 @@ class Seen {
 
   /** Records a change, and returns false if it is known to be a repeat. */
   apply(change: KeyChange): boolean {
-    const id = toHex(change.key);
+    const id = change.key.toHex();
     const version = this.versions.get(id);
     if (change.type === 'put' && change.version === version) return false;
     if (this.versions.delete(id)) this.#bytes -= Seen.#size(id, version!);
@@ -109,13 +108,13 @@ async function* readThrough(
     const page = await retry(router, signal, () => range(router, request, call));
     gte = page.more ? successor(page.entries.at(-1)!.key) : undefined;
     for (const entry of page.entries) {
-      if (unlisted.size > 0) unlisted.delete(toHex(entry.key));
+      if (unlisted.size > 0) unlisted.delete(entry.key.toHex());
       const change = { type: 'put', ...entry } as const;
       if (seen.apply(change)) yield change;
     }
   }
   for (const id of unlisted) {
-    const change = { type: 'delete', key: fromHex(id) } as const;
+    const change = { type: 'delete', key: Uint8Array.fromHex(id) } as const;
     if (seen.apply(change)) yield change;
   }
   if (!seen.isCurrent) yield { type: 'current' };
@@ -123,7 +122,7 @@ async function* readThrough(
 
   async function resolve({ placed, version }: Hint): Promise<KeyChange | undefined> {
     const key = router.layout.userKey(placed).slice();
-    if (version !== undefined && version === seen.versions.get(toHex(key))) return undefined;
+    if (version !== undefined && version === seen.versions.get(key.toHex())) return undefined;
     const read = async () => {
       const route = await router.route(placed, call);
       return { shard: route.shard, record: await readRecord(router, [route], placed, call) };

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { toHex } from '@ds/internal';
 import { type Kv, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope, encodeEnvelope } from '../../src/format/envelope.ts';
-import { compare, fromHex, startsWith, toText } from '../../src/format/keys.ts';
+import { compare, startsWith, toText } from '../../src/format/keys.ts';
 import { DATA_START, Layout } from '../../src/format/layout.ts';
 import { decodeMap, encodeMap, mapKey } from '../../src/format/map.ts';
 import {
@@ -59,7 +58,7 @@ describe('stored formats', () => {
   });
 
   const stored = (key: Uint8Array) =>
-    fromHex(golden.range!.a.find(([hex]) => hex === toHex(key))![1]);
+    Uint8Array.fromHex(golden.range!.a.find(([hex]) => hex === key.toHex())![1]);
   for (const [name, value, recode] of [
     ['map', stored(mapKey('golden')), (each: Uint8Array) => encodeMap(decodeMap(each))],
     ['identity', stored(IDENTITY_KEY), (each: Uint8Array) => encodeIdentity(decodeIdentity(each))],
@@ -88,7 +87,8 @@ describe('stored formats', () => {
         [a, shards.a],
         [b, shards.b],
       ] as const) {
-        for (const [key, value] of entries) await kv.put(fromHex(key), fromHex(value));
+        for (const [key, value] of entries)
+          await kv.put(Uint8Array.fromHex(key), Uint8Array.fromHex(value));
       }
       const kv = await openSharded({ name: 'golden', map: a, shards: { a, b } });
       const keys = ['\0zero', 'apple', 'moved', 'pear'];
@@ -152,7 +152,7 @@ describe('the layout', () => {
           await Promise.all(keys.flatMap((each) => [model.put(each, each), kv.put(each, each)]));
           const page = async (store: Kv, query: (typeof queries)[number]) => {
             const { entries, more } = await store.range(query);
-            return [more, ...entries.map((entry) => `${toHex(entry.key)} ${toHex(entry.value)}`)];
+            return [more, ...entries.map((entry) => `${entry.key.toHex()} ${entry.value.toHex()}`)];
           };
           for (const query of queries)
             expect(await page(kv, query)).toEqual(await page(model, query));

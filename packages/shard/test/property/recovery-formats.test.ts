@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { toHex } from '@ds/internal';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { contains, fromHex, type Span, subtract, toBytes } from '../../src/format/keys.ts';
+import { contains, type Span, subtract, toBytes } from '../../src/format/keys.ts';
 import { decodeCounter, encodeCounter } from '../../src/loss-detection/evidence.ts';
 import { missingLossCopies, readLossCopies } from '../../src/loss-detection/loss-copies.ts';
 import { decodeSetAside, setAside, withLosses } from '../../src/loss-detection/lost-writes.ts';
@@ -44,10 +43,12 @@ it.each([
 it('a record that is set aside keeps its format, and a truncated key is corruption', () => {
   const record = { key: toBytes('key', 'pear'), value: toBytes('value', 'old') };
   const [put] = setAside({ ...record, version: '1' }, 7, 0);
-  expect(put?.type === 'put' && toHex(put.value)).toBe(golden.setAside);
-  expect(decodeSetAside(fromHex(golden.setAside))).toEqual(record);
+  expect(put?.type === 'put' && put.value.toHex()).toBe(golden.setAside);
+  expect(decodeSetAside(Uint8Array.fromHex(golden.setAside))).toEqual(record);
   for (let length = 0; length < 9; length += 1) {
-    expect(() => decodeSetAside(fromHex(golden.setAside).slice(0, length))).toThrow(/corrupt/);
+    expect(() => decodeSetAside(Uint8Array.fromHex(golden.setAside).slice(0, length))).toThrow(
+      /corrupt/,
+    );
   }
 });
 
@@ -55,11 +56,16 @@ it('the copy of a loss keeps its format, and damage is reported as corruption', 
   const { key, value } = JSON.parse(
     readFileSync(new URL('../golden/loss-v1.json', import.meta.url), 'utf8'),
   );
-  const loss = { start: fromHex('6d'), end: fromHex('70'), shard: 'b', extent: 'all' } as const;
+  const loss = {
+    start: Uint8Array.fromHex('6d'),
+    end: Uint8Array.fromHex('70'),
+    shard: 'b',
+    extent: 'all',
+  } as const;
   await using kv = await openKv({ store: new MemoryStore() });
-  await kv.put(fromHex(key), value);
+  await kv.put(Uint8Array.fromHex(key), value);
   expect([await readLossCopies(kv), await missingLossCopies(kv, [loss])]).toEqual([[loss], []]);
-  await kv.put(fromHex(key), value.replace('"70"', '"71"'));
+  await kv.put(Uint8Array.fromHex(key), value.replace('"70"', '"71"'));
   await expect(readLossCopies(kv)).rejects.toMatchObject({ code: 'KV_CORRUPT' });
 });
 

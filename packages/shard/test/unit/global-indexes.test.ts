@@ -1,8 +1,7 @@
-import { toHex } from '@ds/internal';
 import { type Kv, KvError, openKv, textKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { fromHex, toText } from '../../src/format/keys.ts';
+import { toText } from '../../src/format/keys.ts';
 import { type IndexQuery, openSharded, type ShardedKv } from '../../src/index.ts';
 import { decodeMarker, encodeMarker } from '../../src/indexes/global/marker.ts';
 import golden from '../golden/marker-v1.json' with { type: 'json' };
@@ -223,9 +222,12 @@ describe('a global index', () => {
   });
 
   it('reads and writes the golden marker', () => {
-    const updates = golden.updates.map((each) => ({ ...each, indexKey: fromHex(each.indexKey) }));
-    expect(decodeMarker(fromHex(golden.marker))).toEqual(updates);
-    expect(toHex(encodeMarker(updates))).toBe(golden.marker);
-    expect(() => decodeMarker(fromHex(golden.marker.slice(0, -2)))).toThrow(/corrupt/);
+    const updates = golden.updates.map((each) => ({
+      ...each,
+      indexKey: Uint8Array.fromHex(each.indexKey),
+    }));
+    expect(decodeMarker(Uint8Array.fromHex(golden.marker))).toEqual(updates);
+    expect(encodeMarker(updates).toHex()).toBe(golden.marker);
+    expect(() => decodeMarker(Uint8Array.fromHex(golden.marker.slice(0, -2)))).toThrow(/corrupt/);
   });
 });

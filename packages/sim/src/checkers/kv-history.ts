@@ -186,8 +186,7 @@ export function recordKv<Kv extends RecordableKv>(
 ): Kv {
   argument('recordKv: the store', kv, object<Kv>('a Kv', 'get', 'range', 'put', 'delete', 'batch'));
   argument('recordKv: the history', history, object<typeof history>('a History', 'call'));
-  const ids = identities.get(history) ?? new Map<object, number>();
-  identities.set(history, ids);
+  const ids = identities.getOrInsertComputed(history, () => new Map<object, number>());
   const idOf = (subject: object): number => {
     if (!ids.has(subject)) ids.set(subject, ids.size);
     return ids.get(subject)!;

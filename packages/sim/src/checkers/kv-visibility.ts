@@ -162,8 +162,10 @@ export class KeyChecker {
 
   #findCoveredPuts(): void {
     const cover = (version: string, certainly: KeyWrite[], possibly: Iterable<KeyWrite>): void => {
-      const covered = this.#covers.get(version) ?? { certainly: new Set(), possibly: new Set() };
-      this.#covers.set(version, covered);
+      const covered = this.#covers.getOrInsertComputed(version, () => ({
+        certainly: new Set(),
+        possibly: new Set(),
+      }));
       for (const put of certainly) covered.certainly.add(put);
       for (const put of possibly) covered.possibly.add(put);
     };

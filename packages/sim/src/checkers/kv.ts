@@ -286,8 +286,7 @@ function checkVersions(
   const ofReads =
     conflicts === 'siblings' || conflicts === 'merge' ? new Map<string, string>() : ofPuts;
   const note = (seen: Map<string, string>, version: string, state: string, index: number): void => {
-    const known = seen.get(version) ?? state;
-    seen.set(version, known);
+    const known = seen.getOrInsert(version, state);
     if (known !== state)
       report(
         'recurring-version',

@@ -32,8 +32,7 @@ export class ProductStates<State, Input, Output> {
     const numbers = new Map<string, number>();
     for (const operation of operations) {
       const name = model.partition?.(operation.input) ?? '';
-      const part = parts.get(name) ?? [];
-      parts.set(name, part);
+      const part = parts.getOrInsert(name, []);
       if (!numbers.has(name)) numbers.set(name, numbers.size);
       this.#partOf.push(numbers.get(name)!);
       this.#indexInPart.push(part.push(operation) - 1);

@@ -141,11 +141,7 @@ class SessionChecker {
     for (const index of order) {
       const { process, output } = this.#history[index]!;
       if (output === undefined || process === undefined) continue;
-      let session = sessions.get(process);
-      if (session === undefined) {
-        session = new Session();
-        sessions.set(process, session);
-      }
+      const session = sessions.getOrInsertComputed(process, () => new Session());
       visit(session, index);
     }
   }

@@ -1,6 +1,5 @@
 /** Serializes a trace as JSON Lines, with bytes as hexadecimal strings and bigints as strings. */
 
-import { toHex } from '@ds/internal';
 import type { TraceEvent } from '../kernel/trace.ts';
 
 /** Formats a trace as JSON Lines with `atMs`, `node` (absent for the world), `kind` and `data`. */
@@ -12,5 +11,5 @@ export function traceLines(trace: readonly TraceEvent[]): string {
 export function readable(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return `${value}n`;
   if (!(value instanceof Uint8Array)) return value;
-  return toHex(value);
+  return value.toHex();
 }

@@ -2,7 +2,6 @@
  * Test support for the suites: converts errors to codes and bytes to text, so that failures are
  * readable under any test runner, and generates seeded random numbers.
  */
-import { toHex } from '@ds/internal';
 
 /**
  * Returns the code of a `StorageError`, or a description of any other error. Matches by name rather
@@ -59,8 +58,8 @@ export function later<T>(promise: Promise<T>): Promise<T> {
 /** Bytes as hexadecimal text, shortened in the middle; `absent` for `undefined`. */
 export function hex(bytes: Uint8Array | undefined): string {
   if (bytes === undefined) return 'absent';
-  if (bytes.length <= 40) return `<${toHex(bytes)}>`;
-  return `<${toHex(bytes.subarray(0, 16))}..${toHex(bytes.subarray(-16))} ${bytes.length} bytes>`;
+  if (bytes.length <= 40) return `<${bytes.toHex()}>`;
+  return `<${bytes.subarray(0, 16).toHex()}..${bytes.subarray(-16).toHex()} ${bytes.length} bytes>`;
 }
 
 /** The bytes of a text of ASCII characters. */

@@ -15,7 +15,15 @@ it('the largest partitions of a stage start first', () => {
     maxAttempts: 1,
   });
   scheduler.join({ worker: 'a', id: 'a', slots: 2 });
-  const counters = { digest: 0, rowsRead: 0, rowsWritten: 0, bytes: 0, spills: 0, warnings: [] };
+  const counters = {
+    digest: 0,
+    rowsSkipped: 0,
+    rowsRead: 0,
+    rowsWritten: 0,
+    bytes: 0,
+    spills: 0,
+    warnings: [],
+  };
   for (const task of scheduler.assign()) {
     const blocks = task.partition === 0 ? [1, 5, 4] : [4, 1, 3];
     const runs = blocks.map((count, partition) => ({ partition, first: 0, count }));

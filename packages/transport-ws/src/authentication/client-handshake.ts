@@ -69,7 +69,7 @@ export function readHello(bytes: Uint8Array): ClientHello {
   const name = readText(body.subarray(CLIENT_INSTANCE_BYTES));
   checkOffer(instance);
   return {
-    instance: Array.from(instance, (byte) => byte.toString(16).padStart(2, '0')).join(''),
+    instance: instance.toHex(),
     name,
   };
 }

@@ -334,22 +334,17 @@ export class Peering implements ConnectionHost {
   }
 
   #peer(id: NodeId): Peer {
-    let peer = this.#peers.get(id);
-    if (peer === undefined) {
-      peer = {
-        id,
-        url: undefined,
-        backoff: this.options.newBackoff(),
-        up: undefined,
-        dial: undefined,
-        admitted: undefined,
-        redial: undefined,
-        lostSession: NO_SESSION,
-        ending: undefined,
-      };
-      this.#peers.set(id, peer);
-    }
-    return peer;
+    return this.#peers.getOrInsertComputed(id, () => ({
+      id,
+      url: undefined,
+      backoff: this.options.newBackoff(),
+      up: undefined,
+      dial: undefined,
+      admitted: undefined,
+      redial: undefined,
+      lostSession: NO_SESSION,
+      ending: undefined,
+    }));
   }
 
   /** Drops the state of an inbound-only peer once it has no connection. */

@@ -1,6 +1,5 @@
 /** The reserved keys and the ids of distributed transactions. See docs/format.md. */
 
-import { toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import {
   decodeStored,
@@ -41,7 +40,7 @@ export function recordOf({ id, anchor }: Intent): RecordName {
 /** The `id` of a `TXN_UNCERTAIN` error. It names the record's home, unless that is the default. */
 export function publicId({ id, home }: RecordName): string {
   if (home === DEFAULT_HOME) return id;
-  return `${id}-${toHex(bytesOfKey(home))}`;
+  return `${id}-${bytesOfKey(home).toHex()}`;
 }
 
 export function parsePublicId(text: unknown): RecordName | undefined {

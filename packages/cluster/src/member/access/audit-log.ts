@@ -67,12 +67,11 @@ export class AuditLog {
 
   refused(action: string, actor: Actor): void {
     const nowMs = this.#parts.clock.monotonic();
-    const budget = this.#budgets.get(actor.token) ?? {
+    const budget = this.#budgets.getOrInsertComputed(actor.token, () => ({
       endsAtMs: 0,
       recorded: new Set(),
       omitted: 0,
-    };
-    this.#budgets.set(actor.token, budget);
+    }));
     if (nowMs >= budget.endsAtMs) {
       budget.endsAtMs = nowMs + WINDOW_MS;
       budget.recorded.clear();

@@ -61,11 +61,10 @@ export class LockAcquirer {
 
   /** Waits for a lock. If the lease expires, as in a partition, it rejoins the queue at the end. */
   async acquire(lock: string, signal: AbortSignal): Promise<HeldLock> {
-    const callers = this.#callers.get(lock) ?? {
+    const callers = this.#callers.getOrInsertComputed(lock, () => ({
       slots: new Semaphore(MAX_TICKETS),
       opening: undefined,
-    };
-    this.#callers.set(lock, callers);
+    }));
     const isContended = this.#contended === lock;
     if (isContended) this.#contended = undefined;
     let isFirst = callers.slots.isIdle && !isContended;

@@ -134,9 +134,8 @@ export class LockQueues {
 
   #enqueue(name: string, ticket: number, value: Uint8Array): void {
     const lock = lockOfTicket(name);
-    const queue = this.#queues.get(lock) ?? new KeyedQueue();
+    const queue = this.#queues.getOrInsertComputed(lock, () => new KeyedQueue());
     queue.push(name, { name, ticket, owner: ownerOf(value) });
-    this.#queues.set(lock, queue);
   }
 
   #dequeue(lock: string, name: string): void {

@@ -46,9 +46,7 @@ const SAGAS_IDLE_MS = 60_000;
 const inspectors = /* @__PURE__ */ new WeakMap<MemberHandle, Inspector>();
 
 export function inspectorOf(cluster: MemberHandle): Inspector {
-  const inspector = inspectors.get(cluster) ?? new Inspector(cluster);
-  inspectors.set(cluster, inspector);
-  return inspector;
+  return inspectors.getOrInsertComputed(cluster, () => new Inspector(cluster));
 }
 
 class Inspector {

@@ -1,5 +1,5 @@
 /** Global indexes: entries in another `Kv`, ordered by index key and updated asynchronously. */
-import { eitherSignal, toHex } from '@ds/internal';
+import { eitherSignal } from '@ds/internal';
 import { type Entry, MAX_PAGE_BYTES, scan } from '@ds/kv';
 import { type Attachment, corrupt, type StoredRecord } from '../../format/envelope.ts';
 import { concat, startsWith, successor } from '../../format/keys.ts';
@@ -172,7 +172,7 @@ export class GlobalIndexes implements IndexDriver {
     const keys = new Map<string, Uint8Array>();
     const report = (kind: 'missing' | 'extra', key: Uint8Array): void => {
       counts[kind] += 1;
-      if (keys.size < MAX_REPORTED_KEYS) keys.set(toHex(key), key.slice());
+      if (keys.size < MAX_REPORTED_KEYS) keys.set(key.toHex(), key.slice());
     };
     const checkRecord = async (scanned: StoredRecord): Promise<void> => {
       const key = router.layout.userKey(scanned.key);
@@ -271,7 +271,7 @@ export class GlobalIndexes implements IndexDriver {
     load: (router: Router, placed: Uint8Array, call: RoutedCall) => Promise<Loaded>,
   ) {
     const { parts: indexKey, rest } = decodePosition(entry.key, index.entryPrefix.length);
-    const id = toHex(entry.key.subarray(index.entryPrefix.length, entry.key.length - rest.length));
+    const id = entry.key.subarray(index.entryPrefix.length, entry.key.length - rest.length).toHex();
     const key = rest.slice();
     const record = await load(this.#router, this.#router.layout.place(key), call);
     return { entry, id, indexKey, key, record };

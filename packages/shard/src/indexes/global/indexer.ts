@@ -16,7 +16,7 @@
  * crash leaves the marker, or at worst a placeholder.
  */
 import { sleep } from '@ds/clock';
-import { backoffMs, eitherSignal, jitterMs, toHex } from '@ds/internal';
+import { backoffMs, eitherSignal, jitterMs } from '@ds/internal';
 import type { Entry, Kv } from '@ds/kv';
 import { indexerFailed } from '../../diagnostics.ts';
 import { hasCode } from '../../errors.ts';
@@ -222,7 +222,7 @@ export class Indexer {
     signal: AbortSignal,
   ): Promise<Update[]> {
     const current = updatesOf(index, await loadRecord(this.#router, placed, { signal }));
-    return updates.filter((update) => isSame(update, current.get(toHex(update.indexKey))));
+    return updates.filter((update) => isSame(update, current.get(update.indexKey.toHex())));
   }
 
   /** Step 3. Resolves to false if the entry has changed since step 1. */
@@ -255,9 +255,9 @@ export class Indexer {
     const markerKey = concat(index.markerPrefix, placed);
     await withRecord(router, placed, call, async (record, route) => {
       const updates = updatesOf(index, record);
-      const finished = done.filter((each) => isSame(each, updates.get(toHex(each.indexKey))));
+      const finished = done.filter((each) => isSame(each, updates.get(each.indexKey.toHex())));
       if (!record || finished.length === 0) return;
-      for (const { indexKey } of finished) updates.delete(toHex(indexKey));
+      for (const { indexKey } of finished) updates.delete(indexKey.toHex());
       const attachments = [
         ...record.attachments.filter(({ key }) => compare(key, markerKey) !== 0),
         ...markerOf(index, placed, [...updates.values()]),

@@ -6,7 +6,7 @@
  * Invariant: take a built index, and an index key that the record's marker does not list. The index
  * has an entry (not a placeholder) for that key if and only if the record has the key.
  */
-import { ByteReader, ByteWriter, toHex } from '@ds/internal';
+import { ByteReader, ByteWriter } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { hasCode, ShardError } from '../../errors.ts';
 import { type Attachment, corrupt, type StoredRecord } from '../../format/envelope.ts';
@@ -98,7 +98,7 @@ export function updatesOf(index: GlobalIndex, record?: StoredRecord): Map<string
   const key = record && concat(index.markerPrefix, record.key);
   const marker = record?.attachments.find((each) => compare(each.key, key!) === 0);
   const updates = marker ? decodeMarker(marker.value) : [];
-  return new Map(updates.map((update) => [toHex(update.indexKey), update]));
+  return new Map(updates.map((update) => [update.indexKey.toHex(), update]));
 }
 
 /** The marker that holds `updates`, or none if there are none. */
