@@ -55,7 +55,8 @@ async function startShop(oldRelease: string) {
   const ledger = new Map<string, Order | undefined>();
   let runs = 0;
   async function start(self: string, release: string): Promise<void> {
-    const options = { name: 'shop', members, key, token, self, directory: join(work, self) };
+    const directory = join(work, self);
+    const options = { name: 'shop', bootstrap: true, members, key, token, self, directory };
     const given = JSON.stringify([`run${++runs}`, options]);
     const child = fork(join(work, `${release}.mjs`), [given], { execArgv: [] });
     const [writes, texts]: [Written[], string[]] = [[], []];
