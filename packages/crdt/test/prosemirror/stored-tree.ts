@@ -1,4 +1,4 @@
-/** Writes blocks as the items of a tree, as the drafts of the previous release do (sequence.ts). */
+/** Writes blocks as the items of a tree, the form that old documents are stored in (sequence.ts). */
 import {
   Document,
   type DocumentSchema,
