@@ -10,6 +10,14 @@ sweepValidation(resilience, {
     args: () => [{ maxConcurrent: 2, maxQueue: 1 }],
     methods: { run: { args: () => [() => 'done', {}] }, status: { args: () => [] } },
   },
+  CloseStack: {
+    args: () => [],
+    methods: {
+      use: { args: () => [new resilience.CloseStack()] },
+      defer: { args: () => [() => {}] },
+      move: { args: () => [] },
+    },
+  },
   CircuitBreaker: {
     args: () => [{ failureRate: 0.5, windowMs: 100, minimumCalls: 2, openMs: 5, trials: 1 }],
     methods: {
