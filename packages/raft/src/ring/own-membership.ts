@@ -10,7 +10,7 @@ import { RaftError } from '../errors.ts';
 import type { RaftStatus } from '../interfaces/node.ts';
 import type { RaftMember } from '../member/api/member.ts';
 import type { RingParts } from '../member/membership/ring-option.ts';
-import { REFRESH_MS } from './current-ring.ts';
+import { REFRESH_MS } from './confirmed-ring.ts';
 import type { RosterCommand } from './roster.ts';
 
 export interface OwnMembershipOptions extends Pick<RingParts, 'committedMembers' | 'removedDisks'> {

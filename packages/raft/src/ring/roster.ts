@@ -8,7 +8,7 @@
  */
 import { MAX_VIEW_HISTORY } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import type { Roster } from './current-ring.ts';
+import type { Roster } from './confirmed-ring.ts';
 
 export interface RosterState {
   /** 0 until the first leader has added the members. */

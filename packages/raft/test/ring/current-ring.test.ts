@@ -4,7 +4,8 @@ import { ManualClock } from '@ds/clock/memory';
 import { missedViews } from '@ds/internal';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RaftStatus } from '../../src/interfaces/node.ts';
-import { CurrentRing, type Roster } from '../../src/ring/current-ring.ts';
+import type { Roster } from '../../src/ring/confirmed-ring.ts';
+import { CurrentRing } from '../../src/ring/current-ring.ts';
 
 const NEVER_MS = 1e9;
 

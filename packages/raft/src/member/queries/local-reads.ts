@@ -38,6 +38,11 @@ export class LocalReads {
     this.#parts = parts;
   }
 
+  /** Whether the state may answer a query that has its read index, without waiting in step 2. */
+  get isReady(): boolean {
+    return this.#readiness() === 'ready';
+  }
+
   /** With `whileLeading`, it gives up as soon as this member does not lead. */
   async answer(
     query: Uint8Array,
@@ -46,7 +51,7 @@ export class LocalReads {
   ): Promise<Uint8Array | NoAnswer> {
     const { node, runQuery } = this.#parts;
     if ((await RaftNodeHandle.read(node, options, whileLeading)) === DEPOSED) return 'start-over';
-    if (this.#readiness() === 'ready') return runQuery(query);
+    if (this.isReady) return runQuery(query);
 
     const answer = this.#answerWhenReady(query, options);
     return whileLeading ? this.#leaderQueries.run(answer) : answer;

@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest';
+import { collect, groupWorld } from './group-world.ts';
+
+describe.each(['the leader', 'a follower', 'a client'])('a watch on %s', (entrance) => {
+  async function watching(rule?: 'apply') {
+    const group = await groupWorld(rule);
+    const { a, b, c } = group.members;
+    const own = entrance === 'the leader' ? a! : b!;
+    const watcher = entrance === 'a client' ? await group.connect('web') : own;
+    const write = (set: Record<string, number>) => group.settle(c!.propose(set));
+    return { ...group, watcher, write };
+  }
+
+  it.each([undefined, 'apply'] as const)(
+    'gives the answer, and then each changed answer within a heartbeat (%s)',
+    async (rule) => {
+      const { world, watcher, write, until } = await watching(rule);
+      const { seen } = collect(watcher.watch('x'));
+      await world.runFor(1_000);
+
+      for (const x of [1, 2, 1]) {
+        await write({ y: x });
+        await write({ x });
+        await until(() => seen.at(-1) === x, 200);
+      }
+      await write({ x: 1 });
+      await world.runFor(1_000);
+      expect(seen).toEqual([0, 1, 2, 1]);
+    },
+  );
+
+  it('writes no entry and raises no alert while nothing changes, and ends by its signal', async () => {
+    const { world, watcher, members, counts, problems, settle } = await watching();
+    const stop = new AbortController();
+    const { seen, ended } = collect(watcher.watch('missing', { signal: stop.signal }));
+    const { lastIndex } = members.a!.status();
+    await world.runFor(25_000);
+    expect([seen, problems, members.a!.status().lastIndex]).toEqual([[undefined], [], lastIndex]);
+    expect(counts.queries).toBeLessThanOrEqual(6);
+
+    stop.abort(new Error('enough'));
+    expect(await settle(ended, 1)).toBe(stop.signal.reason);
+  });
+
+  it('rests although its query reads the time', async () => {
+    const { world, watcher } = await watching();
+    const { seen } = collect(watcher.watch('now'));
+    await world.runFor(5_000);
+    expect(seen.length).toBeLessThanOrEqual(2);
+  });
+
+  it('throws the error of its query, and RAFT_CLOSED after a close', async () => {
+    const { world, watcher, write, settle } = await watching();
+    const [wrong, right] = [collect(watcher.watch('wrong')), collect(watcher.watch('x'))];
+    await world.runFor(500);
+    await write({ wrong: 1 });
+    expect(String(await settle(wrong.ended, 1_000))).toContain('the query is wrong');
+
+    await settle(Promise.resolve(watcher.close()));
+    expect(await settle(right.ended, 1_000)).toMatchObject({ code: 'RAFT_CLOSED' });
+  });
+});
+
+it('equal watches share one run of their query', async () => {
+  const { world, members, counts, connect, settle } = await groupWorld();
+  const client = await connect('web');
+  const watches = Array.from({ length: 50 }, () => collect(client.watch('x')));
+  await world.runFor(1_000);
+
+  counts.queries = 0;
+  await settle(members.a!.propose({ y: 1 }));
+  await world.runFor(500);
+  expect([counts.queries, watches[49]!.seen]).toEqual([1, [0]]);
+});
+
+it('watches beyond the number that can be held still get each change', async () => {
+  const { world, members, connect, settle, until } = await groupWorld();
+  const client = await connect('web');
+  const watches = Array.from({ length: 1_030 }, () => collect(client.watch('x')));
+  await world.runFor(600);
+
+  await settle(members.a!.propose({ x: 1 }));
+  await until(() => watches.every(({ seen }) => seen.at(-1) === 1), 600);
+  expect(await settle(client.query('x'))).toBe(1);
+});
+
+it.each(['crash', 'pause'] as const)(
+  "a client's watch survives a %s of the leader",
+  async (fault) => {
+    const { world, members, connect, settle, until } = await groupWorld();
+    const { seen } = collect((await connect('web')).watch('x'));
+    await world.runFor(1_000);
+
+    world[fault]('a');
+    await settle(members.b!.propose({ x: 1 }));
+    await until(() => seen.length === 2, 3_000);
+    expect(seen).toEqual([0, 1]);
+  },
+);
