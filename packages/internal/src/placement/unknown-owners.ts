@@ -4,6 +4,9 @@
  * To a mechanism, a misspelled owner looks like one that is down, so it would use its fallback
  * forever. The difference is that such an owner has never been connected. That is also true of a
  * node that is still starting, so the report waits, and is a warning instead of an error.
+ *
+ * Processes that own no keys come and go under new names, so a peer that has disconnected is
+ * remembered only while it is in the view.
  */
 import type { OwnerView } from './view-option.ts';
 
@@ -11,9 +14,11 @@ export interface UnknownOwnersOptions {
   readonly transport: {
     readonly self: string;
     peers?(): Iterable<string>;
-    onPeer(listener: (event: { readonly peer: string }) => void): () => void;
+    onPeer(listener: (event: { readonly kind: string; readonly peer: string }) => void): () => void;
   };
   readonly clock: { monotonic(): number };
+  /** The nodes of the current view, or undefined if they are not known. @default never known */
+  readonly nodes?: () => OwnerView['nodes'] | undefined;
   /** What the mechanism does without the owner, such as "its keys are not cached". */
   readonly consequence: string;
   readonly onProblem: (problem: string) => void;
@@ -23,14 +28,15 @@ export interface UnknownOwnersOptions {
 const NONE_KNOWN_MS = 1_000;
 /** If it knows some, from the owner's first failure, because that owner may have just joined. */
 const SOME_KNOWN_MS = 5_000;
-/** Short-lived clients of the transport must not grow the set of names without bound. */
+/** Bounds the names while the view's nodes are not known. */
 const MAX_NAMES = 4_096;
 const MAX_LISTED = 8;
 
 export class UnknownOwners {
   readonly #options: UnknownOwnersOptions;
-  /** This node, and every peer that has been connected. */
+  /** This node, its connected peers, and those in `#departed`. */
   readonly #known: Set<string>;
+  readonly #departed = new Set<string>();
   /** When each unknown owner first failed to answer, or `Infinity` once it has been reported. */
   readonly #failedAtMs = new Map<string, number>();
   readonly #sinceMs: number;
@@ -41,9 +47,24 @@ export class UnknownOwners {
     this.#options = options;
     this.#sinceMs = clock.monotonic();
     this.#known = new Set([transport.self, ...(transport.peers?.() ?? [])]);
-    this.close = transport.onPeer(({ peer }) => {
+    this.close = transport.onPeer(({ kind, peer }) => {
+      if (kind === 'down') return this.#onDeparture(peer);
+      this.#departed.delete(peer);
       if (this.#known.size < MAX_NAMES) this.#known.add(peer);
     });
+  }
+
+  #onDeparture(peer: string): void {
+    if (this.#known.size < MAX_NAMES) this.#known.add(peer);
+    if (this.#known.has(peer)) this.#departed.add(peer);
+
+    const ids = this.#options.nodes?.()?.map(idOf);
+    if (ids === undefined) return;
+    for (const name of this.#departed) {
+      if (ids.includes(name)) continue;
+      this.#departed.delete(name);
+      this.#known.delete(name);
+    }
   }
 
   /** Call it when `owner` has not answered. Reports each owner at most once. */
@@ -55,7 +76,7 @@ export class UnknownOwners {
     const { clock, consequence, onProblem } = this.#options;
     const nowMs = clock.monotonic();
     if (!failedAtMs.has(owner)) failedAtMs.set(owner, nowMs);
-    const isAnyKnown = nodes.some((node) => known.has(typeof node === 'string' ? node : node.id));
+    const isAnyKnown = nodes.some((node) => known.has(idOf(node)));
     const dueMs = isAnyKnown
       ? failedAtMs.get(owner)! + SOME_KNOWN_MS
       : this.#sinceMs + NONE_KNOWN_MS;
@@ -69,4 +90,8 @@ export class UnknownOwners {
         'transport.self',
     );
   }
+}
+
+function idOf(node: string | { readonly id: string }): string {
+  return typeof node === 'string' ? node : node.id;
 }

@@ -5,7 +5,7 @@
  * Each request names the epoch of its sender's view. Epochs also differ for a moment whenever a view
  * changes, so a peer is reported only if the same two epochs still differ after a grace period.
  *
- * Cost: O(1) per request, and one record per peer that has disagreed.
+ * Cost: O(1) per request, and one record per peer that has disagreed with the current view.
  */
 
 export interface ViewDisagreementsOptions {
@@ -19,7 +19,6 @@ export interface ViewDisagreementsOptions {
 
 interface Disagreement {
   readonly theirEpoch: number;
-  readonly ownEpoch: number;
   /** `Infinity` once it has been reported. */
   dueMs: number;
 }
@@ -29,6 +28,8 @@ const MAX_PEERS = 4_096;
 export class ViewDisagreements {
   readonly #options: ViewDisagreementsOptions;
   readonly #byPeer = new Map<string, Disagreement>();
+  /** The epoch that the peers in `#byPeer` have disagreed with. */
+  #ownEpoch: number | undefined;
 
   constructor(options: ViewDisagreementsOptions) {
     this.#options = options;
@@ -39,14 +40,18 @@ export class ViewDisagreements {
    * @param isOwner whether this node's view agrees with that
    */
   check(peer: string, theirEpoch: number, ownEpoch: number, isOwner: boolean): void {
+    // At each change of the view some clients lag for a moment, and their names must not pile up.
+    if (ownEpoch !== this.#ownEpoch) this.#byPeer.clear();
+    this.#ownEpoch = ownEpoch;
     if (theirEpoch === ownEpoch && isOwner) return;
+
     const { clock, graceMs, consequence, onProblem } = this.#options;
     const nowMs = clock.monotonic();
     let known = this.#byPeer.get(peer);
-    if (known?.theirEpoch !== theirEpoch || known.ownEpoch !== ownEpoch) {
+    if (known?.theirEpoch !== theirEpoch) {
       if (known === undefined && this.#byPeer.size >= MAX_PEERS) return;
       // Two views with one epoch never converge.
-      known = { theirEpoch, ownEpoch, dueMs: theirEpoch === ownEpoch ? nowMs : nowMs + graceMs };
+      known = { theirEpoch, dueMs: theirEpoch === ownEpoch ? nowMs : nowMs + graceMs };
       this.#byPeer.set(peer, known);
     }
     if (nowMs < known.dueMs) return;
