@@ -1,3 +1,4 @@
+export type { Savepoint } from '@ds/storage';
 export type { LostRange, SalvageReport } from '@ds/storage/internal';
 export { type BtreeForest, type ForestOperation, openBtreeForest } from './forest/forest.ts';
 export type { ForestTransaction, TreeInTransaction } from './forest/forest-transaction.ts';
@@ -13,6 +14,6 @@ export type { ReadOnlyBtreeStore } from './read-only-store.ts';
 export { type SalvageOptions, salvageBtreeStore } from './salvage/salvage.ts';
 export type { BtreeStatus } from './status.ts';
 export type { BtreeStore } from './store.ts';
-export type { Savepoint, Transaction } from './transactions/transaction.ts';
+export type { Transaction } from './transaction.ts';
 export type { ReadOnlyTypedBtree, TypedBtree, TypedBtreeTransaction } from './typed.ts';
 export type { BulkLoadOptions } from './write/bulk-load.ts';

@@ -22,12 +22,12 @@ export interface CompactionStatus {
 export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   /**
    * `'slowed'`: writes are throttled and may wait for background work. `'held'`:
-   * writes are stalled and queued, because the memtables or level 0 are full.
+   * their promises are stalled, because the memtables, level 0 or the disk are full.
    */
   readonly writers: 'flowing' | 'slowed' | 'held';
   /** The read-only stores on this directory, in any process. */
   readonly readOnlyStores: readonly ReaderStatus[];
-  /** Number of batches that a stall has queued. */
+  /** Number of writes that wait for the end of a stall, or for disk space. */
   readonly heldBatches: number;
   /** The backlogs that cause throttling or stalls. */
   readonly pressure: Pressure;

@@ -16,3 +16,22 @@ it('typed data reopens in key order, and only with its own encoding', async () =
   expect(names).toEqual(['Ada', 'Grace']);
   await second.close();
 });
+
+it('a transaction reads its own writes, and writes nothing if it throws', async () => {
+  await using db = await openHash<number>('d', { fileSystem: new MemoryFileSystem() });
+  await db.write(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: 1 })));
+  const keys = await db.transact((tx) => {
+    tx.deleteRange({ gte: 'b' });
+    tx.put('d', tx.get('a')! + 1);
+    return [...tx.keys()];
+  });
+  const failing = db.transact((tx) => {
+    tx.delete('a');
+    throw new Error('undo');
+  });
+  await expect(failing).rejects.toThrow('undo');
+  expect([keys, db.getMany(['a', 'b', 'd'])]).toEqual([
+    ['a', 'd'],
+    [1, undefined, 2],
+  ]);
+});

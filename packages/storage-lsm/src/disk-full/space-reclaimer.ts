@@ -1,10 +1,10 @@
 /**
  * Recovery from a full disk:
  *
- * 1. The store releases its reserve (space-reserve.ts). Puts stall, and deletions continue.
+ * 1. The store releases its reserve (space-reserve.ts). Puts wait, and deletions continue.
  * 2. The memtables are flushed, and each table is rewritten without its deleted entries
  *    (trim-table.ts).
- * 3. The background loop allocates the reserve again. If that fails, it rejects the stalled puts.
+ * 3. The background loop allocates the reserve again. If that fails, it rejects the waiting puts.
  */
 
 import type { StorageError } from '@ds/storage';

@@ -30,6 +30,7 @@ import {
   ForgetsRangeDeletions,
   KeepsBuffers,
   LogsOperationsOneByOne,
+  QueuesUnderBackpressure,
   RangeDeletionIncludesItsEnd,
   RangeDeletionSeesOnlyTheStore,
   RangeDeletionTakesAnyBounds,
@@ -284,6 +285,7 @@ class CorruptionWithoutLocation extends LogStore {
 
 export const brokenStores: readonly BrokenStore[] = [
   { breaks: 'rule 1:', bug: 'shows a write later', open: as(VisibleLater) },
+  { breaks: 'rule 1:', bug: 'queues writes under backpressure', open: as(QueuesUnderBackpressure) },
   { breaks: 'rule 1:', bug: 'shows a batch in pieces', open: as(BatchInPieces) },
   { breaks: 'rule 1:', bug: 'shows durable writes late', open: as(DurableComesLater) },
   { breaks: 'rule 1:', bug: 'lets the first operation win', open: as(FirstWins) },

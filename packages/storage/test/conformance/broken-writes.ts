@@ -16,6 +16,22 @@ export class VisibleLater extends LogStore {
   }
 }
 
+export class QueuesUnderBackpressure extends LogStore {
+  #pendingBytes = 0;
+
+  override async write(batch: Batch, options?: WriteOptions): Promise<void> {
+    const isStalled = this.#pendingBytes > 500_000;
+    const bytes = Array.isArray(batch) && batch[1]?.type === 'put' ? batch[1].value?.length : 0;
+    this.#pendingBytes += bytes ?? 0;
+    try {
+      if (isStalled) await Promise.resolve();
+      await super.write(batch, options);
+    } finally {
+      this.#pendingBytes -= bytes ?? 0;
+    }
+  }
+}
+
 export class BatchInPieces extends LogStore {
   override async write(batch: Batch, options?: WriteOptions): Promise<void> {
     for (const operation of batch) await super.write([operation]);

@@ -1,0 +1,18 @@
+// @boundaries-ignore one suite for all engines of the repository
+import { describeAtomicUpdates } from '../../../sim/test/engine-suites/atomic-updates.ts';
+import { seedsFrom } from '../seeds.ts';
+import { TINY } from '../tiny.ts';
+
+describeAtomicUpdates<typeof import('../../src/index.ts')>({
+  module: new URL('../../src/index.ts', import.meta.url),
+  opener:
+    ({ openBtreeStore }) =>
+    (place) =>
+      openBtreeStore({ ...TINY, ...place }),
+  settings: {
+    stall: [],
+    'full disk': ['outdated read', 'overtaking deletion'],
+    'bulk load': ['load: ok', 'outdated read'],
+  },
+  seeds: seedsFrom(1, 60),
+});
