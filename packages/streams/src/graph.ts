@@ -64,6 +64,8 @@ export interface NodeSpec {
   readonly inputs: readonly GraphNode[];
   /** Whether the node changes keys, so that its output must be repartitioned. */
   readonly repartitions?: boolean;
+  /** Whether each record of the first input reads the rows that the second has delivered. */
+  readonly looksUpRows?: boolean;
   /** The sinks that the node writes to, side outputs included. */
   readonly sinks?: readonly string[];
   readonly source?: SourceSettings;

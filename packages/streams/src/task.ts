@@ -15,13 +15,12 @@ import type {
   Reject,
   SourceSettings,
 } from './graph.ts';
+import { operatorAddress, storedAddress, WATERMARKS } from './key-watermarks.ts';
 import { type StateChange, StateMap } from './state.ts';
 import { type Budget, Timers } from './timers.ts';
 
 /** The range of `Date`, which leaves room for window arithmetic in safe integers. */
 const MAX_TIMESTAMP = 8.64e15;
-/** The state map of the watermarks that enter a task. */
-export const WATERMARKS = 'watermarks';
 
 export interface TaskOptions {
   /** The nodes to run, in topological order. */
@@ -270,6 +269,7 @@ export class Task {
     }
     const changes: StateChange[] = [];
     for (const [name, map] of this.#maps) map.drain(name, changes);
+    for (const change of changes) [change[0], change[1]] = storedAddress(change[0], change[1]);
     return changes;
   }
 
@@ -282,7 +282,7 @@ export class Task {
     this.#reindex();
     const loader = (method: keyof EvictedState, name: string) => (key: string) => {
       try {
-        return store[method](name, key);
+        return store[method](...storedAddress(name, key));
       } catch (cause) {
         throw new StoreFailure('the state store failed', { cause });
       }
@@ -299,7 +299,8 @@ export class Task {
   }
 
   /** Applies a drained change to a new task. Call `restored` after the last one. */
-  restore(map: string, key: string, value: unknown): void {
+  restore(storedMap: string, storedKey: string, value: unknown): void {
+    const [map, key] = operatorAddress(storedMap, storedKey);
     const state = this.#maps.get(map);
     if (state === undefined) {
       throw new StreamsError(

@@ -8,7 +8,7 @@ import type { Journal } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
 import type { GraphNode } from '../graph.ts';
 import { joinKeyOf } from '../joins/join.ts';
-import { WATERMARKS } from '../task.ts';
+import { operatorAddress, storedAddress, WATERMARKS } from '../key-watermarks.ts';
 import type { Changelog } from './changelog.ts';
 import { type JobContext, yielder } from './context.ts';
 import {
@@ -181,13 +181,17 @@ export async function importSavepoint(
   const byOldId = new Map(own.map(({ node, old }) => [`${old.node.id}`, node]));
   for (const task of tasksOf([...new Set(own.map(({ old }) => old.stage))])) {
     for await (const next of commitsOf(task)) {
-      for (const [map, key, ...value] of next.changes) {
+      for (const [storedMap, storedKey, ...value] of next.changes) {
+        const [map, key] = operatorAddress(storedMap, storedKey);
         const [oldId, part] = map.split('/');
         const node = byOldId.get(oldId!);
         if (node === undefined) continue;
-        const recordKey = node.kind === 'join' ? joinKeyOf(node.label, key) : key;
+        const recordKey =
+          node.kind === 'join' && part !== WATERMARKS ? joinKeyOf(node.label, key) : key;
         if (partitionOf(recordKey, stage.partitions) !== partition) continue;
-        changes.push(JSON.stringify([`${stage.ids.get(node)}/${part}`, key, ...value]));
+        changes.push(
+          JSON.stringify([...storedAddress(`${stage.ids.get(node)}/${part}`, key), ...value]),
+        );
         length += changes.at(-1)!.length;
         if (length >= job.maxAppendBytes / 2) await commit('partly');
       }

@@ -70,8 +70,9 @@ export interface TableJoinOptions<T extends JoinType = JoinType> {
    */
   readonly historyMs?: number | undefined;
   /**
-   * The sink for table updates that are older than `historyMs` allows. It also receives stream
-   * records of that age for which no version of the row is left.
+   * The sink for versions of a row that arrive after a record that may have needed them, or that are
+   * older than `historyMs` allows. It also receives stream records of that age for which no version
+   * of the row is left.
    */
   readonly late?: string | undefined;
 }
@@ -129,7 +130,7 @@ export function lookupJoinSpec(inputs: Inputs, options: TableJoinOptions, fn: un
   const versioned = isVersioned(inputs[1]);
   const operator = versioned ? versionedLookupJoin : lookupJoin;
   const detail = versioned ? `lookup, history ${checked.historyMs} ms` : 'lookup';
-  return specOf(inputs, checked, detail, isolated(operator, settings));
+  return { ...specOf(inputs, checked, detail, isolated(operator, settings)), looksUpRows: true };
 }
 
 export function tableJoinSpec(inputs: Inputs, options: TableJoinOptions, fn: unknown): NodeSpec {

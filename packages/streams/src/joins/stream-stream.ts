@@ -7,7 +7,7 @@
  * Each record is its own state entry, so a commit does not grow with the backlog of a key.
  */
 import type { Emit, Operator, OperatorContext } from '../graph.ts';
-import { insert, lowerBound, type Window } from '../windows/window.ts';
+import { firstEnd, hasClosedWindow, insert, lowerBound, type Window } from '../windows/window.ts';
 import type { JoinSettings } from './join.ts';
 
 interface Settings extends JoinSettings {
@@ -104,8 +104,9 @@ export function streamJoin(settings: Settings, context: OperatorContext): Operat
       }
       const { sizeMs, stepMs } = window;
       const last = Math.floor(timestamp / stepMs) * stepMs;
-      if (last + sizeMs <= closed) return late(key, value, timestamp);
-      const first = (Math.floor((Math.max(timestamp, closed) - sizeMs) / stepMs) + 1) * stepMs;
+      if (hasClosedWindow(window, timestamp, closed)) late(key, value, timestamp);
+      // A late record is still joined in those of its windows that are open.
+      const first = firstEnd(window, Math.max(timestamp, closed)) - sizeMs;
       for (let start = first; start <= last; start += stepMs) {
         join(own, other, key, value, start + sizeMs - 1);
       }

@@ -17,7 +17,7 @@ export interface WindowOptions {
   /** How long a window stays open after the watermark has reached its end. @default 0 */
   readonly allowedLatenessMs?: number | undefined;
   /**
-   * The sink for records whose windows have all closed. Without it, a job makes them dead
+   * The sink for records that have missed a result. Without it, a job makes them dead
    * letters, a batch run rejects, and a test driver returns them under `late`.
    */
   readonly late?: string | undefined;
@@ -93,6 +93,16 @@ export function sliding(sizeMs: number): Window {
 export function session(gapMs: number): Window {
   argument('session: gapMs', gapMs, duration(1));
   return { kind: 'session', sizeMs: gapMs, stepMs: 1 };
+}
+
+/** The end of the first tumbling or hopping window that contains `time`. */
+export function firstEnd({ sizeMs, stepMs }: Window, time: number): number {
+  return (Math.floor((time - sizeMs) / stepMs) + 1) * stepMs + sizeMs;
+}
+
+/** Whether a tumbling or hopping window that contains `time` ends at or before `closed`. */
+export function hasClosedWindow(window: Window, time: number, closed: number): boolean {
+  return time < closed && firstEnd(window, time) <= closed;
 }
 
 /** The index of the first element that is at least `value`. Cheapest near the end. */

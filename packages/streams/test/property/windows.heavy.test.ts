@@ -81,6 +81,8 @@ function oracle({
   let windows: Open[] = [];
   const accepted: number[] = [];
   const late: string[] = [];
+  /** For each key, the time before which its sessions were forgotten when its open ones began. */
+  const forgotten = new Map<string, number>();
   let closed = -Infinity;
   for (const [index, { key, time }] of events.entries()) {
     const inclusive = kind === 'sliding' ? 1 : 0;
@@ -94,7 +96,14 @@ function oracle({
       if (!exists && isOpen(start + sizeMs))
         windows.push({ key, start, end: start + sizeMs, members });
     };
+    let isLate = kind === 'sliding' && !isOpen(time);
     if (kind === 'session') {
+      const own = windows.filter((w) => w.key === key);
+      if (!own.some((w) => isOpen(w.end))) forgotten.set(key, closed - 2 * sizeMs);
+      if (time < forgotten.get(key)! || own.some((w) => !isOpen(w.end) && time < w.end)) {
+        late.push(`late ${index}`);
+        continue;
+      }
       const met = windows.filter(
         (w) => w.key === key && isOpen(w.end) && w.start < time + sizeMs && time < w.end,
       );
@@ -103,8 +112,11 @@ function oracle({
       windows = windows.filter((w) => !met.includes(w));
       if (isOpen(end)) windows.push({ key, start, end, members: met.flatMap((w) => w.members) });
     } else if (kind !== 'sliding') {
-      for (let start = time - sizeMs + 1; start <= time; start += 1)
-        if (start % stepMs === 0) create(start, []);
+      for (let start = time - sizeMs + 1; start <= time; start += 1) {
+        if (start % stepMs !== 0) continue;
+        create(start, []);
+        isLate ||= !isOpen(start + sizeMs);
+      }
     } else if (isOpen(time) || containing().length > 0) {
       for (const start of [time - sizeMs, time + 1]) {
         const isIn = (each: { key: string; time: number }): boolean =>
@@ -117,7 +129,7 @@ function oracle({
     }
     for (const { members } of containing()) members.push(index);
     if (containing().length > 0) accepted.push(index);
-    else late.push(`late ${index}`);
+    if (isLate || containing().length === 0) late.push(`late ${index}`);
     closed = Math.max(closed, time - lagMs - latenessMs);
   }
   const results = windows
