@@ -46,6 +46,12 @@ export function closed(
   return new EventStoreError('EVENTSTORE_CLOSED', message, options);
 }
 
+/** The error of a projection without `forget` that meets the deletion of one of its aggregates. */
+export function cannotForget(projection: string, stream: string): EventStoreError {
+  const message = `projection '${projection}' would keep the data of the deleted aggregate '${stream}'; give it a forget function`;
+  return new EventStoreError('EVENTSTORE_PROJECTION_FAILED', message, { stream, projection });
+}
+
 /** The default `onProblem`. */
 export function warn(problem: unknown): void {
   console.warn(`@ds/eventstore: ${messageOf(problem)}`);

@@ -26,6 +26,7 @@ import { type Projection, projectionKind } from './projection.ts';
 import { Projector } from './projector.ts';
 import { clearUnpublished } from './read-model.ts';
 import { consumerIdKind, consumerIdOf } from './retention-checkpoint.ts';
+import { SharedSnapshots } from './shared-snapshots.ts';
 
 /** The options of {@link openEventStore}. */
 export interface EventStoreOptions {
@@ -129,11 +130,13 @@ export async function openEventStore(
       await projector.open();
     }
     await clearUnpublished(store);
-    const loader = new AggregateLoader({ ...shared, cachedStates });
+    const sharedSnapshots = journal.store === store ? undefined : new SharedSnapshots(journal);
+    const loader = new AggregateLoader({ ...shared, sharedSnapshots, cachedStates });
     return new EventStore({
       journal,
       store,
       loader,
+      sharedSnapshots,
       projectors,
       consumerId,
       onClose,

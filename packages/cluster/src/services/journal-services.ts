@@ -101,7 +101,8 @@ export async function openSagas(
 
 /**
  * Opens an event store of `@ds/eventstore` whose events all members and clients share. Read models
- * are local. Without a `store` they are in memory, and are rebuilt from the events at each start.
+ * are local. Without a `store` they are in memory, and are rebuilt from the events at each start,
+ * which fails once retention has removed some. Snapshots are in the journal.
  */
 export async function openEventStore(
   cluster: ClusterHandle,

@@ -125,6 +125,44 @@ describeWithPostgres('a projection into PostgreSQL tables', () => {
     expect(await rows()).toEqual([1]);
   });
 
+  it('serves new tables only from all events, unless it accepts a trimmed history', async () => {
+    const { of, journal, start, pay, rows } = await setUp('trimmed');
+    await pay(1);
+    const position = await pay(2);
+    await journal.retain('trimmed/a', { maxRecords: 1 });
+    await using strict = start();
+    await expect(strict.seen(position)).rejects.toThrow(/acceptsTrimmedHistory/);
+    await strict.close();
+    expect(await rows()).toEqual([]);
+
+    await using accepting = new PostgresProjection('trimmed', {
+      journal,
+      of,
+      acceptsTrimmedHistory: true,
+      project: (sql, { cents }) => sql.query("INSERT INTO trimmed VALUES ('a', $1)", [cents]),
+    });
+    await accepting.seen(position);
+    expect(await rows()).toEqual([2]);
+  });
+
+  it('reads several aggregates despite retention in another, and stops at a deletion without forget', async () => {
+    const { of, journal, events, pay, rows } = await setUp('several');
+    await pay(1);
+    await journal.append([{ stream: 'noise/1', records: [{ type: 'a' }, { type: 'b' }] }]);
+    await journal.retain('noise/1', { maxRecords: 1 });
+    await using projection = new PostgresProjection('several', {
+      journal,
+      of: [of, { ...of, name: 'unused' }],
+      project: (sql, { cents }) => sql.query("INSERT INTO several VALUES ('a', $1)", [cents]),
+      onProblem() {},
+    });
+    await projection.seen(await pay(2));
+    expect(await rows()).toEqual([1, 2]);
+
+    await events.delete(of, 'a');
+    await expect(projection.seen(await pay(3))).rejects.toThrow(/give it a forget function/);
+  });
+
   it('rejects a journal that is not in PostgreSQL', async () => {
     const { of } = await setUp('embedded');
     const journal = await openJournal({ store: new MemoryStore() });

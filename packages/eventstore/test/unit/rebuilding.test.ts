@@ -107,11 +107,12 @@ it('an expired tombstone does not prevent a rebuild', async () => {
   const store = new MemoryStore();
   const clock = new ManualClock({ wallMs: 1_000 });
   const journal = await openJournal({ store, clock });
-  const sum = sumOf(1, false);
+  const sum = { ...sumOf(1, false), forget() {} };
   const all = projection('all', {
     of: [payment, order],
     initialValue: 0,
     project: (model) => model.update('events', (count) => count + 1),
+    forget() {},
   });
   const events = await openEventStore({ store, journal, projections: [sum, all] });
   for (const id of ['first', 'second']) {

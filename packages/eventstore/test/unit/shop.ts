@@ -49,6 +49,8 @@ export const sales: Projection<number> = projection('sales-per-day', {
   project: (model, event) => {
     if (event.type === 'placed') model.update(event.day, (total) => total + event.total);
   },
+  // The totals name no order.
+  forget() {},
 });
 
 export interface Details {

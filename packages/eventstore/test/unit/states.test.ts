@@ -169,7 +169,7 @@ it('a cached state is not used for a recreated stream', async () => {
   });
   expect((await strict.load(listing, 'a')).version).toBe(12);
   expect(new Set(types)).toEqual(new Set(['other']));
-  expect(await events.load(kind, 'a')).toMatchObject({ state: 12, version: 12, position: 25 });
+  expect(await events.load(kind, 'a')).toMatchObject({ state: 12, version: 12, position: 26 });
   // Without the position check, the stale state goes undetected.
   const opener = new URL('../../src/open-event-store.ts', import.meta.url);
   const patched = await importPatched<{ openEventStore: typeof openEventStore }>(opener, {
@@ -314,7 +314,8 @@ it('an unreadable event is not skipped, and affects no other aggregate', async (
   await expect(events.load(order, 'a')).rejects.toMatchObject(failure);
   await expect(events.execute(order, 'a', { cents: 1 })).rejects.toThrow('which currency?');
   await expect(events.model(sum, { after: 6_000 })).rejects.toMatchObject(failure);
-  expect((await events.model(sum)).get('events')).toBe(2_345);
+  await expect(events.model(sum)).rejects.toMatchObject(failure);
+  expect(events.status().projections).toMatchObject([{ position: 2_345 }]);
   await expect(events.rebuild(sum)).rejects.toMatchObject(failure);
   expect((await events.load(order, 'a', { version: 2_345 })).version).toBe(2_345);
   expect((await events.execute(order, 'c', { cents: 1 })).state).toBe(1);

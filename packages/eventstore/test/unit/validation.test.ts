@@ -14,14 +14,29 @@ sweepValidation(eventstore, {
   aggregate: {
     args: () => [
       'thing',
-      { initialState: 0, decide, evolve, upcast: { done: [] }, snapshotEvery: 9, revision: 1 },
+      {
+        initialState: 0,
+        decide,
+        evolve,
+        upcast: { done: [] },
+        snapshotEvery: 9,
+        revision: 1,
+        upcastSnapshot: evolve,
+      },
     ],
     anyKey: ['1.upcast'],
   },
   projection: {
     args: () => [
       'sum',
-      { of: order, initialValue: 0, project: () => {}, forget: () => {}, inline: true },
+      {
+        of: order,
+        initialValue: 0,
+        project: () => {},
+        forget: () => {},
+        inline: true,
+        acceptsTrimmedHistory: true,
+      },
     ],
     anyKey: ['1.of'],
   },
