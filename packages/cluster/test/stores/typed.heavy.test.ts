@@ -16,7 +16,7 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 const processes = { member: await cluster.member('a'), client: await cluster.connect('x') };
 const run = <T>(steps: () => Promise<T>): Promise<T> => cluster.run(steps());
 
-const Order = z.object({ user: z.string().toLowerCase(), total: z.number().positive() });
+const Order = z.object({ user: z.string().toLowerCase(), total: z.number().positive().default(4) });
 type Order = z.infer<typeof Order>;
 const ORDER: Order = { user: 'ada', total: 4 };
 const INVALID: Order = { user: 'ada', total: -1 };
@@ -86,69 +86,49 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     'a salted hash': [7, z.number().transform((password) => password + ++salts)],
   } as const;
 
-  it.each(Object.entries(CONVERSIONS))('update does not convert %s again', (_, [input, field]) =>
+  it.each(Object.entries(CONVERSIONS))('no entrance converts %s again', (_, [input, field]) =>
     run(async () => {
       const schema = z.object({ field, stock: z.number() });
-      const products = await db.store('products', { topology: 'raft' }, { schema });
-      await products.put('tea', { field: input, stock: 5 });
-      const stored = await products.get('tea');
-      type Product = z.infer<typeof schema>;
-      for (const change of [
-        (product?: Product) => ({ ...product!, stock: 4 }),
-        (product?: Product) => Object.assign(product!, { field: product!.field + 1 }),
+      const plain = await db.store('products', { topology: 'raft' }, { encoding: 'json' });
+      const products = await db.store('products', undefined, { schema });
+      const shop = await openCollections(db, 'products', { teas: collection({ schema }) });
+      const [key, value] = ['teas/green', schema.parse({ field: input, stock: 5 })];
+      await plain.put(key, value);
+      const stored = await plain.get(key);
+      for (const write of [
+        () => products.put(key, value),
+        () => products.batch([{ type: 'put', key, value }]),
+        () => update(products, key, (product) => ({ ...product!, stock: 4 }), ports),
+        () => update(products, key, (product) => Object.assign(product!, { stock: 4 }), ports),
+        () => products.transaction(async (tx) => tx.put(key, (await tx.get(key))!)),
+        () => shop.teas.put('green', value),
+        () => shop.transaction(async (tx) => tx.teas.put('green', (await tx.teas.get('green'))!)),
       ]) {
-        await expect(update(products, 'tea', change, ports)).rejects.toMatchObject({
-          code: 'KV_INVALID_VALUE',
+        await expect(write()).rejects.toMatchObject({
+          code: expect.stringMatching(/^(KV|TXN)_INVALID_VALUE$/),
           cause: [{ path: ['field'] }],
         });
       }
-      expect(await products.get('tea')).toEqual(stored);
+      expect(await plain.get(key)).toEqual(stored);
     }),
   );
 
-  it('update applies a schema that leaves its output unchanged, and sets an omitted timestamp', () =>
+  it('a schema adds the fields that a write omits, and accepts what it has parsed', () =>
     run(async () => {
       const Line = z
-        .object({ name: z.string().toLowerCase(), count: z.number(), total: z.number() })
+        .object({ name: z.string().toLowerCase(), count: z.number(), total: z.number().optional() })
         .transform((line) => ({ ...line, total: 3 * line.count }));
       const lines = await db.store('lines', { topology: 'raft' }, { schema: Line });
-      await lines.put('a', { name: 'Tea', count: 1, total: 0 });
-      await update(lines, 'a', (line) => ({ ...line!, name: 'Green', count: 2 }), ports);
-      expect((await lines.get('a'))!.value).toEqual({ name: 'green', count: 2, total: 6 });
+      await lines.put('a', { name: 'tea', count: 1 } as never);
+      expect((await lines.get('a'))!.value.total).toBe(3);
 
-      let stamps = 0;
-      const schema = z
-        .object({ count: z.number(), stamp: z.number().optional() })
-        .transform(({ count }) => ({ count, stamp: ++stamps }));
-      const stamped = await db.store('lines', undefined, { schema });
-      await stamped.put('b', { count: 1, stamp: 0 });
-      await update(stamped, 'b', (line) => ({ count: line!.count + 1 }) as never, ports);
-      expect((await stamped.get('b'))!.value).toEqual({ count: 2, stamp: stamps });
-    }));
-
-  const lines = z.array(z.object({ price: z.number().transform((euros) => 100 * euros) }));
-  const Basket = z.object({ cart: lines, saved: lines });
-  type Change = (basket: z.output<typeof Basket>) => z.input<typeof Basket>;
-
-  it.each<[unknown, Change]>([
-    [
-      [100, 10_000],
-      ({ cart }) => ({ cart: cart.map(({ price }) => ({ price: price / 100 })), saved: [] }),
-    ],
-    ['cart.0.price', ({ cart }) => ({ cart: cart.reverse(), saved: [] })],
-    ['cart.1.price', ({ cart }) => ({ cart: [{ price: 1 }, cart[1]!], saved: [] })],
-    ['saved.0.price', ({ cart }) => ({ cart: [], saved: [cart[0]!] })],
-  ])('prices of 1 and 100 euros must be converted back: %j', (expected, change) =>
-    run(async () => {
-      const baskets = await db.store('baskets', { topology: 'raft' }, { schema: Basket });
-      await baskets.put('ada', { cart: [{ price: 1 }, { price: 100 }], saved: [] });
-      const outcome = await update(baskets, 'ada', (basket) => change(basket!), ports).then(
-        async () => (await baskets.get('ada'))!.value.cart.map(({ price }) => price),
-        (error) => error.cause[0].path.join('.'),
+      const changed = (line?: z.output<typeof Line>) => ({ ...line!, name: 'Green', count: 2 });
+      await expect(update(lines, 'a', changed, ports)).rejects.toThrow(
+        'name: the schema would change this value; call schema.parse first',
       );
-      expect(outcome).toEqual(expected);
-    }),
-  );
+      await update(lines, 'a', (line) => Line.parse(changed(line)), ports);
+      expect((await lines.get('a'))!.value).toEqual({ name: 'green', count: 2, total: 6 });
+    }));
 
   it('no entrance lets an older schema drop a field', () =>
     run(async () => {
@@ -167,7 +147,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
         () => shop.users.put('ada', value),
         () => shop.transaction(async (tx) => tx.users.put('ada', (await tx.users.get('ada'))!)),
       ]) {
-        await expect(write()).rejects.toThrow('contacts.phone: the schema would drop this field');
+        await expect(write()).rejects.toThrow('contacts.1.phone: the schema would drop this field');
       }
       expect((await newer.get(key))!.value).toEqual(value);
     }));
@@ -178,12 +158,12 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       run(async () => {
         const orders = await db.store(`${kind}-${timing}`, DEFINITION, { schema: SCHEMAS[timing] });
         expectTypeOf(orders).toEqualTypeOf<StoreHandle<Order>>();
-        const loud = { user: 'ADA', total: 4 };
-        await orders.put('1', loud);
-        await orders.batch([{ type: 'put', key: '2', value: loud }]);
+        const partial = { user: 'ada' } as Order;
+        await orders.put('1', partial);
+        await orders.batch([{ type: 'put', key: '2', value: partial }]);
         const seen = await orders.transaction((tx) => {
-          void tx.put('3', loud);
-          void tx.put('gone', loud);
+          void tx.put('3', partial);
+          void tx.put('gone', partial);
           void tx.delete('gone');
           return tx.get('3');
         });

@@ -18,7 +18,10 @@ import type { FieldPath, IfAny, IndexKeyOf, IndexShape } from './index-types.ts'
 export interface CollectionOptions<V, Input = unknown> {
   /** The start of its keys in the store. @default its name and a slash, such as 'users/' */
   readonly prefix?: string | undefined;
-  /** Validates each value that is written, and gives the collection its type. Its output is stored. */
+  /**
+   * Validates each value that is written, and gives the collection its type. It may add fields, but
+   * a write whose values it would drop or change is invalid.
+   */
   readonly schema?: StandardSchema<Input, V> | undefined;
   /** The TTL of a record whose `put` names none. @default records do not expire */
   readonly ttlMs?: number | undefined;
