@@ -26,4 +26,3 @@ export {
 export { type Committed, readThrough } from './intents/read-through.ts';
 export { engineProblems } from './problem.ts';
 export { createRemoteKv, type RemoteKvOptions } from './remote/connect-kv.ts';
-export { CHECK_UPDATE, type UpdateCheck } from './update.ts';

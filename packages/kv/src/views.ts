@@ -1,10 +1,10 @@
 /** Typed views of a `Kv`. Keys are strings. Closing a view closes the store. */
 import { argument, jsonText, object, text } from '@ds/internal';
 import { showKey } from './bytes.ts';
+import { DECODING_LOSS, type LossOf, markLoss } from './decoding-loss.ts';
 import { KvError } from './errors.ts';
 import { isReservedKey, peekStored } from './intents/format.ts';
 import type { Change, Entry, Input, Kv, Write } from './kv.ts';
-import { CHECK_UPDATE } from './update.ts';
 import { anyKv } from './validate.ts';
 
 /** Converts the values of a {@link codecKv} view. */
@@ -57,7 +57,7 @@ export function jsonKv<T = unknown>(kv: Kv): Kv<T, string> {
  */
 export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
   argument('codecKv: the codec', codec, object<Codec<V>>('an object', 'encode', 'decode'));
-  const typed = view<V>('codecKv', kv, {
+  const guarded: Codec<V> = {
     encode(value) {
       try {
         return codec.encode(value);
@@ -68,12 +68,16 @@ export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
       }
     },
     decode: (bytes) => codec.decode(bytes),
-  });
-  const check = Object(codec)[CHECK_UPDATE];
-  return check ? Object.assign(typed, { [CHECK_UPDATE]: check }) : typed;
+  };
+  return view('codecKv', kv, guarded, Object(codec)[DECODING_LOSS]);
 }
 
-function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, string> {
+function view<V>(
+  who: string,
+  kv: Kv,
+  { encode, decode }: Codec<V>,
+  lossOf?: LossOf,
+): Kv<V, string> {
   argument(`${who}: the store`, kv, anyKv);
 
   function decodeEntry({ key, value, version, siblings, expiresAtMs }: Entry): Entry<V, string> {
@@ -111,7 +115,10 @@ function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, strin
     guarantees: kv.guarantees,
     async get(key, options) {
       const entry = await kv.get(key, options);
-      return entry && decodeEntry(entry);
+      if (entry === undefined) return undefined;
+      const decoded = decodeEntry(entry);
+      if (lossOf) markLoss(decoded, entry.siblings ?? [entry.value], lossOf);
+      return decoded;
     },
     async range(bounds, options) {
       const { entries, more } = await kv.range(bounds, options);

@@ -11,7 +11,7 @@ import {
   listSchemas,
   openAvroCodec,
 } from '../../src/avro.ts';
-import { codecKv, type Kv, KvError, openKv, update } from '../../src/index.ts';
+import { codecKv, DELETE, type Kv, KvError, openKv, update } from '../../src/index.ts';
 
 const record = (...fields: object[]): object => ({ type: 'record', name: 'User', fields });
 const NAME = { name: 'name', type: 'string' };
@@ -76,6 +76,24 @@ describe('a write never drops a field', () => {
     await expect(update(older, 'ada', (user) => user)).rejects.toThrow(coded('KV_INVALID_VALUE'));
     expect((await newer.get('ada'))!.value).toEqual({ field });
   });
+
+  it.each([avroKv, codecKv])(
+    'or an unknown symbol that is the whole value, through %o',
+    async (view) => {
+      await open(plan('NONE', 'FREE'));
+      const newer = view(registry, await open(plan('NONE', 'FREE', 'PAID')));
+      const older = view(registry, await open(plan('NONE', 'FREE')));
+      await newer.put('ada', 'PAID');
+      await newer.put('bob', 'NONE');
+      expect((await older.get('ada'))!.value).toBe('NONE');
+      for (const result of ['FREE', DELETE]) {
+        await expect(update(older, 'ada', () => result)).rejects.toThrow(/Plan\.PAID/);
+        await update(older, 'bob', () => result);
+      }
+      expect((await newer.get('ada'))!.value).toBe('PAID');
+      expect(await newer.get('bob')).toBeUndefined();
+    },
+  );
 
   it('but a record without the new enum symbol can be written back', async () => {
     const plans = (items: object) => record({ name: 'plans', type: { type: 'array', items } });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   codecKv,
   createKv,
+  DELETE,
   expectGuarantees,
   type Guarantees,
   jsonKv,
@@ -81,7 +82,12 @@ describe('update', () => {
       Array.from({ length: 10 }, () => update(kv, 'n', increment, { random: () => 0 })),
     );
     expect(results.sort((a, b) => a - b)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
-    await update(kv, 'n', () => undefined);
+    await expect(update(kv, 'n', () => undefined)).rejects.toThrow(
+      /return the new value, or DELETE/,
+    );
+    expect(await kv.get('n')).toBeDefined();
+    expect(await update(kv, 'n', () => DELETE)).toBeUndefined();
+    expect(await update(kv, 'n', () => undefined)).toBeUndefined();
     expect(await kv.get('n')).toBeUndefined();
   });
 

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { type Batch, StorageError, type WriteOptions } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { Bookmark, openKv, textKv, update } from '../../src/index.ts';
+import { Bookmark, DELETE, openKv, textKv, update } from '../../src/index.ts';
 
 /** An engine whose syncs the test completes. A batch is visible before its sync, as on disk. */
 class GatedStore extends MemoryStore {
@@ -118,7 +118,7 @@ it('update deletes a key that its stale read has missed', async () => {
   await kv.put('a', 'old');
   let reads = 0;
   const lagging: typeof kv = { ...kv, get: async (key) => (reads++ ? kv.get(key) : undefined) };
-  await update(lagging, 'a', () => undefined, { consistency: 'stale' });
+  await update(lagging, 'a', () => DELETE, { consistency: 'stale' });
   expect(await kv.get('a')).toBeUndefined();
 });
 
