@@ -112,8 +112,7 @@ describe.each([
 describe('undo', () => {
   it.each([
     ['ac', 'p("abc")'],
-    // Enter at the end of a leaf of the stored tree adds a block, instead of splitting that leaf.
-    ['a', 'p("a") p("b")'],
+    ['a', 'p("ab")'],
   ])('of a split of %s keeps what another user typed in the new block', async (text, expected) => {
     const [ann, ben] = await start([p(text)]);
     ann.edit((tr) => tr.split(2));
