@@ -2,7 +2,8 @@
  * The demo's node processes, with fault injection and membership changes.
  *
  * A node is observed only through its process state and by polling `GET /status` every
- * `POLL_EVERY_MS`, as any user could.
+ * `POLL_EVERY_MS`, as any user could. So the demo also notices a user who kills or pauses a process
+ * from a terminal.
  *
  * Invariants: a node's state follows `starting -> running <-> cut off -> killed -> starting`, and
  * its commands are serialized. At most one membership change is in progress. It may wait for a
@@ -14,7 +15,7 @@ import { DemoError, freePorts } from '@ds/demo';
 import { eitherSignal } from '@ds/internal';
 import { KvClient, KvError } from '../client/http-client.ts';
 import type { EventLog } from './event-log.ts';
-import { createMember, type Member, type MemberOptions } from './member.ts';
+import { createMember, type Member, type MemberOptions, recordPoll, stateOf } from './member.ts';
 import { readNodeList, writeNodeList } from './node-list.ts';
 import { leaderOf } from './quorum.ts';
 import {
@@ -35,10 +36,16 @@ const CATCH_UP_WITHIN_MS = 120_000;
 const CHANGE_AGAIN_MS = 1_000;
 /** The states in which a node is polled. */
 const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off']);
+/** How a process ends after `kill -9`, and after a plain `kill`. */
+const KILLED_EXITS: readonly string[] = ['SIGKILL', 'exit code 0'];
 
 export interface ClusterOptions extends Omit<MemberOptions, 'onExit'> {
   /** The number of nodes in a new cluster. */
   readonly size: number;
+  /** The number of records that this run imports. */
+  readonly records: number;
+  /** Whether a user can restart a node. If not, a node that is killed from outside fails the run. */
+  readonly isAttended: boolean;
   readonly events: EventLog;
   /** Time since the demo started. */
   readonly elapsedMs: () => number;
@@ -57,7 +64,7 @@ export interface Kill {
 /** A running node that can be read. */
 export interface Replica {
   readonly httpUrl: string;
-  /** Aborts when the node's process exits. */
+  /** Aborts when the node's process exits or falls silent. */
   readonly lifetime: AbortSignal;
 }
 
@@ -95,15 +102,17 @@ export class Cluster {
     return this.#change !== undefined;
   }
 
-  /** Whether a node is killed or cut off, and may stay so for as long as the user likes. */
+  /** Whether a node is killed, cut off or paused, and may stay so for as long as the user likes. */
   get isDisturbed(): boolean {
-    return this.#members.some(({ state }) => state === 'killed' || state === 'cut off');
+    const states = this.#members.map(stateOf);
+    const isPaused = this.#options.isAttended && states.includes('silent');
+    return isPaused || states.includes('killed') || states.includes('cut off');
   }
 
   /** Starts every node and resolves when a leader is elected. */
   async start(): Promise<void> {
-    const { directory, size } = this.#options;
-    const { ids, next, isNew } = readNodeList(directory, size);
+    const { directory, size, records } = this.#options;
+    const { ids, next, isNew } = readNodeList(directory, size, records);
     this.#nextNumber = next;
     const ports = await freePorts(ids.length * 2);
     const addresses = ids.map((id, index) => {
@@ -118,7 +127,7 @@ export class Cluster {
       const others = peers.filter(({ id }) => id !== address.id);
       return createMember(address, others, !isNew, this.#memberOptions());
     });
-    writeNodeList(directory, { ids, next });
+    writeNodeList(directory, { ids, next, records });
     await Promise.all(this.#members.map((member) => this.#startProcess(member)));
     this.#polls = this.#poll();
     await this.waitUntil(
@@ -131,15 +140,18 @@ export class Cluster {
   }
 
   views(): NodeView[] {
-    return this.#members.map(({ id, httpUrl, state, status, process }) => ({
-      id,
-      httpUrl,
-      state,
-      ...(process.pid === undefined ? {} : { pid: process.pid }),
-      ...(status === undefined ? {} : { status }),
-      ...(this.#change?.id === id ? { change: this.#change.view } : {}),
-      isAwaited: this.#awaited.has(id),
-    }));
+    return this.#members.map((member) => {
+      const { id, httpUrl, status, process } = member;
+      return {
+        id,
+        httpUrl,
+        state: stateOf(member),
+        ...(process.pid === undefined ? {} : { pid: process.pid }),
+        ...(status === undefined ? {} : { status }),
+        ...(this.#change?.id === id ? { change: this.#change.view } : {}),
+        isAwaited: this.#awaited.has(id),
+      };
+    });
   }
 
   /** The URLs of all nodes, including dead ones, which will be restarted. */
@@ -274,14 +286,14 @@ export class Cluster {
 
   /**
    * Waits until the node is running and has applied its log up to `index`. Resolves with its URL and
-   * a signal that aborts when its process exits, or with `undefined` if it is removed first.
+   * a signal that aborts when it no longer answers, or with `undefined` if it is removed first.
    */
   async untilApplied(id: string, index: number, signal: AbortSignal): Promise<Replica | undefined> {
     const hasApplied = (): boolean => {
       const member = this.#memberOf(id);
       if (member === undefined) return true;
-      const { state, process, status } = member;
-      return state === 'running' && process.alive && (status?.appliedIndex ?? 0) >= index;
+      const { process, status } = member;
+      return stateOf(member) === 'running' && process.alive && (status?.appliedIndex ?? 0) >= index;
     };
     this.#awaited.add(id);
     try {
@@ -290,7 +302,9 @@ export class Cluster {
       this.#awaited.delete(id);
     }
     const member = this.#memberOf(id);
-    return member && { httpUrl: member.httpUrl, lifetime: member.process.lifetime };
+    if (member === undefined) return undefined;
+    const lifetime = eitherSignal(member.process.lifetime, member.answering.signal);
+    return { httpUrl: member.httpUrl, lifetime };
   }
 
   /** Sync counts by node, available after all processes exit; `undefined` without strace. */
@@ -304,7 +318,7 @@ export class Cluster {
 
   /**
    * Waits for the polled view to satisfy `condition`. The timeout detects a cluster that is stuck by
-   * itself, so it runs only while no node is killed or cut off.
+   * itself, so it runs only while the user has disturbed no node.
    */
   async waitUntil(
     condition: () => boolean,
@@ -338,7 +352,8 @@ export class Cluster {
   #setMembers(members: readonly Member[]): void {
     this.#members = members;
     const ids = members.map(({ id }) => id);
-    writeNodeList(this.#options.directory, { ids, next: this.#nextNumber });
+    const { directory, records } = this.#options;
+    writeNodeList(directory, { ids, next: this.#nextNumber, records });
   }
 
   /** Retries until the change succeeds, which is safe because it is idempotent. */
@@ -351,7 +366,9 @@ export class Cluster {
       } catch (error) {
         signal.throwIfAborted();
         if (!(error instanceof KvError)) throw error;
-        const [change, problem] = [this.#change, error.message];
+        // The server's advice may be another change, which the demo refuses while this one is pending.
+        const problem = this.isDisturbed ? 'too few nodes are up' : error.message;
+        const change = this.#change;
         if (change?.view.problem !== problem) {
           this.#events.add('trouble', `the membership change will be retried: ${problem}`, id);
         }
@@ -371,7 +388,7 @@ export class Cluster {
       const pid = server.pid;
       if (pid === undefined) {
         await server.outputClosed;
-        if (this.#hasLeft(member)) return;
+        if (this.#hasLeft(member) || stateOf(member) === 'killed') return;
         throw new DemoError(`Node ${id} did not start (${server.exit}).`, {
           output: server.lastLines,
         });
@@ -381,6 +398,7 @@ export class Cluster {
       if (status?.pid === pid) {
         member.status = status;
         member.state = 'running';
+        recordPoll(member, true);
         return;
       }
       if (performance.now() > deadline) {
@@ -410,8 +428,16 @@ export class Cluster {
   }
 
   async #pollOne(member: Member): Promise<void> {
+    const { id, process: server } = member;
+    const { pid } = server;
     const status = await this.#fetchStatus(member);
-    if (status !== undefined && status.pid === member.process.pid) this.#onStatus(member, status);
+    if (pid === undefined || pid !== server.pid) return;
+    const hasAnswered = status?.pid === pid;
+    if (recordPoll(member, hasAnswered)) {
+      if (hasAnswered) this.#events.add('rejoin', `${id} answers again`, id);
+      else this.#events.add('trouble', `${id} has stopped answering`, id);
+    }
+    if (hasAnswered) this.#onStatus(member, status);
   }
 
   #onStatus(member: Member, status: NodeStatus): void {
@@ -454,6 +480,11 @@ export class Cluster {
     member.state = 'stopped';
     member.catchUp = undefined;
     if (this.#hasLeft(member)) return;
+    if (this.#options.isAttended && KILLED_EXITS.includes(how)) {
+      member.state = 'killed';
+      this.#events.add('kill', `${member.id} was killed from outside the demo`, member.id);
+      return;
+    }
     if (starting) return; // `#startProcess` reports the failure.
     const last = member.process.lastLines.at(-1);
     const said = last === undefined ? '' : `: ${last.slice(0, 200)}`;

@@ -62,6 +62,7 @@ async function demo(
     serverFile: options.server ?? join(here, 'server.js'),
     keyFile: writeKey(directory),
     countSyncs: options['count-syncs'],
+    isAttended: staysUp(options),
     dataSet,
     elapsedMs,
     events: new EventLog(elapsedMs),

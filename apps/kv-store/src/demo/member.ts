@@ -9,6 +9,8 @@ import { SyncCount } from './sync-count.ts';
  * Compact the log often, so that even a 30-second demo sends snapshots to new and lagging nodes.
  */
 const SNAPSHOT_ENTRIES = 400;
+/** One poll can time out on a busy machine. */
+const SILENT_AFTER_POLLS = 2;
 
 export interface Member {
   readonly id: string;
@@ -18,8 +20,13 @@ export interface Member {
   readonly directory: string;
   readonly process: NodeProcess;
   readonly syncs: SyncCount | undefined;
-  state: NodeState;
+  /** What the demo has done to the process. `stateOf` adds what it observes. */
+  state: Exclude<NodeState, 'silent'>;
   status: NodeStatus | undefined;
+  /** The polls in a row that the process has not answered. */
+  missedPolls: number;
+  /** Aborts when the process falls silent, and is replaced when it answers again. */
+  answering: AbortController;
   /** The commit index to reach before the node counts as caught up after a restart. */
   catchUp: { readonly to: number; readonly from: number; readonly sinceMs: number } | undefined;
   /** Serializes commands for this node. */
@@ -79,10 +86,27 @@ export function createMember(
     syncs,
     state: 'starting',
     status: undefined,
+    missedPolls: 0,
+    answering: new AbortController(),
     catchUp: undefined,
     commandQueue: Promise.resolve(),
   };
   return member;
+}
+
+export function stateOf({ state, answering }: Member): NodeState {
+  const isUp = state === 'running' || state === 'cut off';
+  return isUp && answering.signal.aborted ? 'silent' : state;
+}
+
+/** Records whether the node has answered a poll. Returns whether that began or ended its silence. */
+export function recordPoll(member: Member, hasAnswered: boolean): boolean {
+  member.missedPolls = hasAnswered ? 0 : member.missedPolls + 1;
+  const isSilent = member.missedPolls >= SILENT_AFTER_POLLS;
+  if (isSilent === member.answering.signal.aborted) return false;
+  if (isSilent) member.answering.abort();
+  else member.answering = new AbortController();
+  return true;
 }
 
 function makeDirectory(parent: string, id: string): string {

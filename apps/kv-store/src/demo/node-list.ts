@@ -12,28 +12,41 @@ export interface NodeList {
   readonly ids: readonly string[];
   /** The number of the next node. */
   readonly next: number;
+  /** The number of records that the nodes may hold. */
+  readonly records: number;
 }
 
-/** Reads the list in `directory`, or returns `size` new nodes if there is none. */
+/**
+ * Reads the list in `directory`, or returns `size` new nodes if there is none.
+ * @throws {DemoError} if the nodes may hold more than `records`, which the verification would reject
+ */
 export function readNodeList(
   directory: string,
   size: number,
+  records: number,
 ): NodeList & { readonly isNew: boolean } {
   const path = nodeListPath(directory);
   if (!existsSync(path)) {
     const ids = Array.from({ length: size }, (_, index) => `n${index + 1}`);
-    return { ids, next: size + 1, isNew: true };
+    return { ids, next: size + 1, records, isNew: true };
   }
-  const { ids, next } = JSON.parse(readFileSync(path, 'utf8')) as Partial<NodeList>;
+  const stored = JSON.parse(readFileSync(path, 'utf8')) as Partial<NodeList>;
+  const { ids, next, records: held = 0 } = stored;
   if (!Array.isArray(ids) || ids.length === 0 || typeof next !== 'number') {
     throw new DemoError(`${path} is not a list of nodes: choose another --data DIR.`);
   }
-  return { ids, next, isNew: false };
+  if (held > records) {
+    throw new DemoError(
+      `${directory} is from a run with ${held} records, and this run has only ${records}: ` +
+        `pass --records ${held}, or choose another --data DIR.`,
+    );
+  }
+  return { ids, next, records, isNew: false };
 }
 
-export function writeNodeList(directory: string, { ids, next }: NodeList): void {
+export function writeNodeList(directory: string, list: NodeList): void {
   const path = nodeListPath(directory);
-  writeFileSync(`${path}.part`, `${JSON.stringify({ ids, next })}\n`);
+  writeFileSync(`${path}.part`, `${JSON.stringify(list)}\n`);
   retryWhileBusySync(() => renameSync(`${path}.part`, path));
 }
 

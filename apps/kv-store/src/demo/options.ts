@@ -10,8 +10,8 @@ Usage: npm run demo -- [options]
   --headless       exit when done, with code 0 only if nothing was lost
   --json           print the result as one JSON document, as the last line
   --port PORT      the dashboard's port (default: a free one)
-  --data DIR       keep the nodes' data in DIR, and reuse the data that an earlier run with the same
-                   --records left there (default: a temporary directory, removed at the end)
+  --data DIR       keep the nodes' data in DIR, and reuse the data that an earlier run with at most as
+                   many records left there (default: a temporary directory, removed at the end)
   --records N      import only the first N records (default: all)
   --count-syncs    count every node's fsync and fdatasync calls with strace
   --server FILE    run this server instead of the built one

@@ -7,7 +7,7 @@ import type { NodeView } from './state.ts';
 export interface Quorum {
   /** The nodes that vote. During a membership change, those of the old and the new configuration. */
   readonly voters: readonly NodeView[];
-  /** The voters that are down, starting or cut off. */
+  /** The voters that are down, silent, starting or cut off. */
   readonly missing: readonly NodeView[];
   readonly hasMajority: boolean;
 }

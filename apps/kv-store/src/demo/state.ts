@@ -7,8 +7,11 @@
 
 export type NodeRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** The state of a node's process. `stopped` means that it exited by itself. */
-export type NodeState = 'starting' | 'running' | 'cut off' | 'killed' | 'stopped';
+/**
+ * The state of a node's process. `silent` means that it exists but does not answer, as after
+ * `kill -STOP`, and `stopped` that it exited by itself.
+ */
+export type NodeState = 'starting' | 'running' | 'cut off' | 'silent' | 'killed' | 'stopped';
 
 /** A membership change in progress. Its node can be killed, cut off and restarted meanwhile. */
 export interface MembershipChange {

@@ -31,7 +31,7 @@ const IMPORT_CLIENTS = 4;
 const TICKS_PER_SAMPLE = 2;
 const ERRORS_REPORTED_EVERY_MS = 5_000;
 
-export interface SupervisorOptions extends Omit<ClusterOptions, 'onFailure'> {
+export interface SupervisorOptions extends Omit<ClusterOptions, 'onFailure' | 'records'> {
   readonly dataSet: DataSet;
 }
 
@@ -61,6 +61,7 @@ export class Supervisor {
     this.events = events;
     this.cluster = new Cluster({
       ...options,
+      records: dataSet.records.length,
       onFailure: (error) => this.#failure.abort(error),
     });
     this.meter = new Meter(elapsedMs);

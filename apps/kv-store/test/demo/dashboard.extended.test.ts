@@ -68,7 +68,7 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     await untilState(demo, ({ phase }) => phase === 'verifying');
     const { id } = await killLeader(() => press('Kill leader'));
     release('scan');
-    await shows('.import', `The verification waits, because ${id} is down: press Restart`);
+    await shows('.import', `The verification waits, because ${id} is down: press Restart on ${id}`);
     await shows('.import', '4,000 of 6,000 copies');
     await press(`Restart ${id}`);
     await shows('.import', '6,000 of 6,000 copies');
@@ -173,6 +173,7 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     const { elections } = await stateNow();
     const { id } = await killLeader(() => press('Kill leader'));
     await shownLeader(id);
+    await shows('h1', `${id} is down, and writes are still possible`);
     const { nowMs } = await stateNow();
     await setLoad('light');
     const later = await untilState(demo, ({ samples }) =>
@@ -212,11 +213,13 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     }
   });
 
-  it("agrees with the nodes' own status after each of many random presses", async () => {
+  it("agrees with the nodes' own status after each of many random presses and signals", async () => {
     await page.setViewportSize({ width: 1_280, height: 720 });
     const seed = Number(process.env.DS_SEED ?? 1);
-    const { verbs, titles } = await pressAtRandom(page, demo, seed, 30);
-    expect([...verbs]).toEqual(expect.arrayContaining(['Add', 'Cut', 'Kill', 'Remove', 'Restart']));
+    const { verbs, titles } = await pressAtRandom(page, demo, seed, 40);
+    expect([...verbs]).toEqual(
+      expect.arrayContaining(['Add', 'Cut', 'Kill', 'Remove', 'Restart', 'SIGKILL', 'SIGSTOP']),
+    );
     expect([...titles]).toContain('No majority: writes wait');
   }, 600_000);
 

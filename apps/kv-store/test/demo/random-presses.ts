@@ -1,16 +1,17 @@
 /**
- * Presses the dashboard's buttons at random, and compares the page with the nodes. The truth comes
- * from each node's own `/status` and from a real write, never from the supervisor's conclusions.
+ * Presses the dashboard's buttons and signals its processes at random, and compares the page with the
+ * nodes. The truth comes from each node's own `/status` and from a real write, never from the supervisor's conclusions.
  */
 import type { RunningDemo } from '@ds/demo/built';
 import { seededRandom } from '@ds/sim';
 import type { Page } from 'playwright-core';
 import { expect, vi } from 'vitest';
-import type { NodeStatus } from '../../src/demo/state.ts';
+import type { NodeStatus, NodeView } from '../../src/demo/state.ts';
 import { untilState } from './built-demo.ts';
 
 const WITHIN = { timeout: 90_000, interval: 100 };
 const NODE_BUTTONS = '.actions button:enabled, .controls button:enabled';
+const SIGNALS = ['SIGSTOP', 'SIGCONT', 'SIGKILL'];
 
 /** Returns the verbs of the pressed buttons, and the headlines that were checked. */
 export async function pressAtRandom(
@@ -24,21 +25,17 @@ export async function pressAtRandom(
   const verbOf = (name: string): string => name.split(' ')[0]!;
   const [pressed, titles] = [[] as string[], new Set<string>()];
   while (pressed.length < presses) {
-    const names = await page
+    const { events, nodes } = await untilState(demo, () => true);
+    const buttons = await page
       .locator(NODE_BUTTONS)
       .evaluateAll((all) => all.map((one) => one.ariaLabel ?? one.textContent!));
+    const names = [...buttons, ...nodes.flatMap(signalsFor)];
     // The verb is drawn first, or Kill and Cut off would crowd out the rest.
     const verb = pick([...new Set(names.map(verbOf))].sort());
     const name = pick(names.filter((each) => verbOf(each) === verb));
-    const { events } = await untilState(demo, () => true);
-    const button = page.getByRole('button', { name, exact: true });
-    // The cluster moves on by itself, so the button may be gone or disabled by now.
-    const wasPressed = await button.evaluateAll((all) => {
-      const enabled = (all as HTMLButtonElement[]).find((one) => !one.disabled);
-      enabled?.click();
-      return enabled !== undefined;
-    });
-    if (!wasPressed) continue;
+    if (SIGNALS.includes(verb))
+      process.kill(nodes.find(({ id }) => name === `${verb} ${id}`)!.pid!, verb);
+    else if (!(await press(page, name))) continue;
     pressed.push(name);
     try {
       // "Kill leader" does nothing during an election. Every other press leaves a trace.
@@ -49,6 +46,22 @@ export async function pressAtRandom(
     }
   }
   return { verbs: new Set(pressed.map(verbOf)), titles };
+}
+
+/** A node that is leaving can exit at any moment, and its process id with it. */
+function signalsFor({ id, state, change }: NodeView): string[] {
+  if (change?.kind === 'leaving') return [];
+  if (state === 'silent') return [`SIGCONT ${id}`, `SIGKILL ${id}`];
+  return state === 'running' ? [`SIGSTOP ${id}`, `SIGKILL ${id}`] : [];
+}
+
+/** The cluster moves on by itself, so the button may be gone or disabled by now. */
+function press(page: Page, name: string): Promise<boolean> {
+  return page.getByRole('button', { name, exact: true }).evaluateAll((all) => {
+    const enabled = (all as HTMLButtonElement[]).find((one) => !one.disabled);
+    enabled?.click();
+    return enabled !== undefined;
+  });
 }
 
 function untilNoticed(demo: RunningDemo, sequence: number): Promise<unknown> {
@@ -71,10 +84,12 @@ export function expectTruthfulPage(page: Page, demo: RunningDemo): Promise<strin
       ),
     }));
     expect(cards).toEqual(
-      nodes.map(({ id }, index) => [id, expect.stringMatching(rolesOf(statuses[index]))]),
+      nodes.map(({ id }, index) => [id, expect.stringMatching(rolesOf(statuses[index]!))]),
     );
 
-    const reachable = statuses.flatMap((status) => (status && !status.isolated ? [status] : []));
+    const reachable = statuses.flatMap((status) =>
+      typeof status === 'object' && !status.isolated ? [status] : [],
+    );
     const leader = reachable.find(({ role }) => role === 'leader');
     if (leader === undefined) {
       expect(title).toBe('No majority: writes wait');
@@ -102,14 +117,16 @@ export function expectTruthfulPage(page: Page, demo: RunningDemo): Promise<strin
 }
 
 /** What a card may say about a node with this status. */
-function rolesOf(status: NodeStatus | undefined): RegExp {
-  if (status === undefined) return /^killed$/;
+function rolesOf(status: NodeStatus | 'killed' | 'silent'): RegExp {
+  if (typeof status === 'string') return new RegExp(`^${status}$`);
   if (status.isolated) return /^cut off/;
   return new RegExp(`^(${status.role}|joining|leaving)$`);
 }
 
-/** Resolves with `undefined` if no process listens there. */
-async function statusAt(url: string): Promise<NodeStatus | undefined> {
-  const response = await fetch(`${url}/status`).catch(() => undefined);
-  return (await response?.json()) as NodeStatus | undefined;
+/** Without a process, the connection is refused. A paused one accepts it, and does not answer. */
+function statusAt(url: string): Promise<NodeStatus | 'killed' | 'silent'> {
+  return fetch(`${url}/status`, { signal: AbortSignal.timeout(1_000) }).then(
+    (response) => response.json(),
+    (error) => (error.name === 'TimeoutError' ? 'silent' : 'killed'),
+  );
 }

@@ -11,6 +11,8 @@ it('a node that exits before its removal is confirmed does not fail the demo', a
   const cluster = new Cluster({
     directory,
     size: 4,
+    records: 0,
+    isAttended: false,
     keyFile: 'unused',
     events: new EventLog(() => 0),
     elapsedMs: () => 0,

@@ -1,5 +1,5 @@
 /** The dashboard: cluster summary, nodes, import progress, charts and events. */
-import { useCallback, useState } from 'preact/hooks';
+import { useCallback, useEffect, useState } from 'preact/hooks';
 import { leaderOf } from '../../src/demo/quorum.ts';
 import { type DemoState, type Load, MAX_NODES } from '../../src/demo/state.ts';
 import { ClusterPicture } from './cluster-picture.tsx';
@@ -23,6 +23,10 @@ export function App() {
       setTrouble(error instanceof Error ? error.message : String(error));
     }
   }, []);
+  // A failed command says nothing about a demo that has come back since.
+  useEffect(() => {
+    if (connected) setTrouble(undefined);
+  }, [connected]);
   if (state === undefined) return <p class="connecting">Connecting to the demo …</p>;
   return (
     <>
@@ -31,7 +35,7 @@ export function App() {
           The demo is not responding. This page reconnects automatically.
         </p>
       )}
-      {trouble !== undefined && (
+      {connected && trouble !== undefined && (
         <p class="banner" role="alert">
           {trouble}
         </p>

@@ -82,7 +82,7 @@ function leads(node: NodeView): boolean {
 }
 
 function isDown(node: NodeView): boolean {
-  return node.state === 'killed' || node.state === 'stopped' || node.state === 'starting';
+  return node.state !== 'running' && node.state !== 'cut off';
 }
 
 function place(index: number, total: number): Point {

@@ -51,7 +51,9 @@ export type Send = (path: string) => Promise<void>;
 
 /** Sends a command to the supervisor. @throws the supervisor's error if the command failed. */
 export async function command(path: string): Promise<void> {
-  const response = await fetch(`api/${path}`, { method: 'POST' });
+  const response = await fetch(`api/${path}`, { method: 'POST' }).catch((cause: unknown) => {
+    throw new Error('The demo did not answer this command. Check that it still runs.', { cause });
+  });
   if (response.ok) return;
   const { error } = (await response.json()) as { error?: string };
   throw new Error(error ?? `the supervisor returned status ${response.status}`);

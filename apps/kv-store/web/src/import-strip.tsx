@@ -65,8 +65,8 @@ export function ImportStrip({ progress, phase, nodes }: ImportStripProps) {
       </div>
       {awaited.map((node) => (
         <p key={node.id} class="awaited" role="status">
-          The {proving ? 'verification' : 'import'} waits, because {conditionOf(node)}: press{' '}
-          {remedyFor(node)} on its card.
+          The {proving ? 'verification' : 'import'} waits, because {conditionOf(node)}:{' '}
+          {remedyFor(node)}.
         </p>
       ))}
     </section>

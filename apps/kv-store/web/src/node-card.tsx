@@ -87,7 +87,8 @@ function Position({ name, at = 0, from = 0, of }: PositionProps) {
 }
 
 /** A status line that replaces the pid and address, if there is one. */
-function fact({ state, status, change }: NodeView, longest: number): string | undefined {
+function fact({ state, status, change, pid }: NodeView, longest: number): string | undefined {
+  if (state === 'silent') return `pid ${pid} does not answer`;
   if (change?.kind === 'leaving') return 'being removed';
   if (state === 'killed' || state === 'stopped') return behind(status?.lastIndex, longest);
   return change?.kind === 'joining' ? joining(status?.appliedIndex ?? 0, longest) : undefined;

@@ -10,18 +10,19 @@ export interface Summary {
 
 const NUMBERS: Readonly<Record<number, string>> = { 3: 'three', 4: 'four', 5: 'five' };
 
-export function summarize({ nodes, phase }: Pick<DemoState, 'nodes' | 'phase'>): Summary {
+export function summarize({ nodes, phase, load }: DemoState): Summary {
   if (phase === 'starting') {
     return { title: 'The nodes are starting', detail: 'Three processes, one cluster.', tone: '' };
   }
   const { voters, missing, hasMajority } = quorumOf(nodes);
   const changing = nodes.find(({ change }) => change !== undefined);
+  const remedies = missing.flatMap((node) => remedyFor(node) ?? []).join(', or ');
   if (!hasMajority) {
     const also = changing ? `, and so does ${changeOf(changing)}` : '';
     const rule = `A write needs a majority of the ${voters.length} voters${also}.`;
     return {
       title: 'No majority: writes wait',
-      detail: `${missing.map(conditionOf).join(', ')}. ${rule} Bring one back.`,
+      detail: `${missing.map(conditionOf).join(', ')}. ${rule} Bring one back${remedies && `: ${remedies}`}.`,
       tone: 'bad',
     };
   }
@@ -36,13 +37,15 @@ export function summarize({ nodes, phase }: Pick<DemoState, 'nodes' | 'phase'>):
   }
 
   const term = `${leader.id} is the leader in term ${leader.status?.term}.`;
-  const progress = changing ? ` ${progressOf(changing)}` : '';
+  const progress = changing ? ` ${progressOf(changing, remedies)}` : '';
+  const isWriting = load !== 'off' || phase === 'importing';
+  const writes = isWriting ? 'writes continue' : 'writes are still possible';
   if (missing.length > 0) {
     const who =
       missing.length > 1 ? `${missing.length} nodes are unavailable` : conditionOf(missing[0]!);
     const majority = `${voters.length - missing.length} of ${voters.length} voters are a majority`;
     return {
-      title: `${who}, and writes continue`,
+      title: `${who}, and ${writes}`,
       detail: `${term} ${majority}, so nothing is lost.${progress}`,
       tone: 'warn',
     };
@@ -51,7 +54,7 @@ export function summarize({ nodes, phase }: Pick<DemoState, 'nodes' | 'phase'>):
     const isStuck = remedyFor(changing) !== undefined && changing.change?.kind === 'joining';
     return {
       title: isStuck
-        ? `${conditionOf(changing)}, and writes continue`
+        ? `${conditionOf(changing)}, and ${writes}`
         : `${changing.id} is ${changing.change?.kind}`,
       detail: `${term}${progress}`,
       tone: isStuck ? 'warn' : 'good',
@@ -64,14 +67,15 @@ export function summarize({ nodes, phase }: Pick<DemoState, 'nodes' | 'phase'>):
   };
 }
 
-/** The button that brings the node back, unless it needs none. */
-export function remedyFor({ state }: NodeView): 'Restart' | 'Rejoin' | undefined {
-  if (state === 'cut off') return 'Rejoin';
-  return state === 'killed' || state === 'stopped' ? 'Restart' : undefined;
+/** What the user does to bring the node back, unless it needs nothing. */
+export function remedyFor({ id, state, pid }: NodeView): string | undefined {
+  if (state === 'cut off') return `press Rejoin on ${id}`;
+  if (state === 'silent') return `run kill -CONT ${pid}`;
+  return state === 'killed' || state === 'stopped' ? `press Restart on ${id}` : undefined;
 }
 
-export function conditionOf(node: NodeView): string {
-  return `${node.id} is ${remedyFor(node) === 'Restart' ? 'down' : node.state}`;
+export function conditionOf({ id, state }: NodeView): string {
+  return `${id} is ${state === 'killed' || state === 'stopped' ? 'down' : state}`;
 }
 
 function changeOf({ id, change }: NodeView): string {
@@ -79,13 +83,14 @@ function changeOf({ id, change }: NodeView): string {
 }
 
 /** How a membership change stands while a majority is up. */
-function progressOf(node: NodeView): string {
+function progressOf(node: NodeView, remedies: string): string {
   const { id, change } = node;
   const remedy = remedyFor(node);
   if (change?.kind === 'joining' && remedy !== undefined) {
-    return `${id} cannot join until it is back: press ${remedy}, or Remove.`;
+    return `${id} cannot join until it is back: ${remedy}, or remove it.`;
   }
   if (change?.problem !== undefined) {
+    if (remedies !== '') return `Too few nodes are up for ${changeOf(node)}: ${remedies}.`;
     return `The demo keeps retrying ${changeOf(node)}: ${change.problem}.`;
   }
   if (change?.kind === 'joining') return `${id} catches up first, then becomes a voter.`;
