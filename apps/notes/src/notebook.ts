@@ -25,9 +25,12 @@ export const NOTEBOOK: {
   readonly notes: ReturnType<typeof list<EntrySchema>>;
   /** By id: whether the server has removed the content of a deleted note. */
   readonly purged: ReturnType<typeof map<false>>;
+  /** Set by the servers, whose first edit gives the notebook an identity of its own. */
+  readonly isCreated: false;
 } = {
   notes: list({ id: '', title: '', isDeleted: false }),
   purged: map(false),
+  isCreated: false,
 };
 
 export type LineKind = 'text' | 'heading' | 'bullet' | 'number' | 'task';

@@ -22,7 +22,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { build } from 'esbuild';
 
-const PROGRAMS = { chromium: '/usr/bin/chromium', firefox: '/usr/bin/firefox-esr' };
+export const PROGRAMS = { chromium: '/usr/bin/chromium', firefox: '/usr/bin/firefox-esr' };
 
 export type BrowserName = keyof typeof PROGRAMS;
 export const BROWSERS: readonly BrowserName[] = Object.keys(PROGRAMS) as BrowserName[];
@@ -42,7 +42,7 @@ const CHROMIUM_FLAGS = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
 ];
 
-const FIREFOX_PREFERENCES = {
+export const FIREFOX_PREFERENCES = {
   // No name is resolved, and the services that would try are off.
   'network.dns.disabled': true,
   'network.trr.mode': 5,

@@ -21,12 +21,12 @@ import { StatusLine } from './status-line.ts';
 const me = new Me();
 const notice = new Notice();
 const status = new StatusLine();
-const shelf = new NoteCache(status);
 const keptList = new NoteList('.notes.kept');
 const deletedList = new NoteList('.bin .notes');
 const servers = new ServerPanel();
 const all = await share(NOTEBOOK_ROOM, NOTEBOOK, VISITOR);
 const notebook = all.document;
+const shelf = new NoteCache(status, notebook);
 const pane = new NotePane({ shelf, all, me });
 
 function create(event: MouseEvent): void {

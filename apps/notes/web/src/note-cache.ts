@@ -1,31 +1,35 @@
 /**
  * The cache of open notes: recently viewed ones, which keep their undo history, and those with
- * unsent edits. The browser's next page reopens the latter, or their offline edits would not be
- * sent until the user opened them.
+ * unsent edits, also of a tab that has closed.
  */
-import { roomOf } from '../../src/notebook.ts';
+import { UnsentDocuments } from '@ds/crdt/browser';
+import { type Notebook, roomOf } from '../../src/notebook.ts';
 import { type Shared, share } from './documents.ts';
 import { NOTE } from './editor/note-nodes.ts';
+import { keepTitleListed } from './listed-title.ts';
 import { WRITER } from './presence.ts';
 import type { StatusLine } from './status-line.ts';
 
 export type OpenedNote = Shared<typeof NOTE, typeof WRITER>;
 
 const MAX_OPEN = 20;
-/** Prefixes of the marks in localStorage. */
+/** Prefixes of the marks in localStorage. Only the pages of 0.15.0 set the first. */
 const UNSENT = 'notes.unsent.';
 const NEW = 'notes.new.';
 
 export class NoteCache {
   readonly #status: StatusLine;
+  readonly #notebook: Notebook;
+  readonly #unsent = new UnsentDocuments({ name: 'notes', open: (id) => this.take(id) });
   /** Least recently viewed first. */
   readonly #notes: Map<string, Promise<OpenedNote>> = new Map();
   /** The notes that were created in this browser, and have never reached the server. */
   readonly #created: Set<string> = new Set();
 
-  constructor(status: StatusLine) {
+  constructor(status: StatusLine, notebook: Notebook) {
     this.#status = status;
-    for (const id of marked(UNSENT)) void this.take(id);
+    this.#notebook = notebook;
+    for (const id of marked(UNSENT)) void this.take(id).then(() => mark(UNSENT + id, false));
   }
 
   /** Records that this browser has created the note, so that it can be written offline. */
@@ -50,17 +54,22 @@ export class NoteCache {
   async #open(id: string): Promise<OpenedNote> {
     const note = await share(roomOf(id), NOTE, WRITER);
     this.#status.follow(note);
-    const remember = (): void => {
-      const { isSaved, hasSynced } = note.room.status;
-      mark(UNSENT + id, !isSaved);
-      if (!hasSynced) return;
+    const forgetCreation = (): void => {
+      if (!note.room.status.hasSynced) return;
       this.#created.delete(id);
       mark(NEW + id, false);
     };
-    note.room.onStatus(remember);
-    // Offline a note that was there before is unsaved from the start, and no change will say so.
-    remember();
-    return note;
+    const ends = [
+      note.room.onStatus(forgetCreation),
+      this.#unsent.track(id, note.room),
+      keepTitleListed(id, note, this.#notebook),
+      () => this.#status.leave(note),
+      note.close,
+    ];
+    const close = (): void => {
+      for (const end of ends) end();
+    };
+    return { ...note, close };
   }
 
   async #tidy(): Promise<void> {
@@ -68,7 +77,6 @@ export class NoteCache {
       const note = await opening;
       if (!note.room.status.isSaved || this.#notes.size <= MAX_OPEN) continue;
       this.#notes.delete(id);
-      this.#status.leave(note);
       note.close();
     }
   }

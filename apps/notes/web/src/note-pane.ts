@@ -70,7 +70,7 @@ export class NotePane {
     const { shelf, all, me } = this.#options;
     const visit = this.#visit;
     const note = visit?.note;
-    if (visit && note && (note.room.status.hasSynced || shelf.isNew(visit.id))) {
+    if (visit && note && (this.#hasArrived(note) || shelf.isNew(visit.id))) {
       // Opening the editor sets the presence, and with it the status.
       visit.stopListening?.();
       visit.editor ??= new OpenNote(visit.id, note, all.document, me.person);
@@ -79,12 +79,22 @@ export class NotePane {
     this.#absent.textContent = this.#absent.hidden ? '' : this.#whyAbsent();
   }
 
+  /** A server with other notes answers with an empty document for each of the former ones. */
+  #hasArrived({ room, document }: OpenedNote): boolean {
+    return this.#isReplaced() ? document.value.body.length > 0 : room.status.hasSynced;
+  }
+
+  #isReplaced(): boolean {
+    return this.#options.all.room.status.problem?.reason === 'another-document';
+  }
+
   #whyAbsent(): string {
     const { isConnected, isLoaded } = this.#options.all.room.status;
     const visit = this.#visit;
     if (visit === undefined && isLoaded) return 'There is no such note.';
     // Until this browser's own copy has been read, it is not known whether the server is needed.
     if (visit !== undefined && visit.note === undefined) return 'Loading…';
+    if (this.#isReplaced()) return 'This note is not on this device, and no longer on the server.';
     if (!isConnected || !navigator.onLine) {
       return 'This note is not available offline. It opens when you are back online.';
     }

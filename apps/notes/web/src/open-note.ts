@@ -1,4 +1,4 @@
-/** The open note: its editor, toolbar, presence, and its entry in the list. */
+/** The open note: its editor, toolbar, presence, and its place in the list. */
 import type { SharedContentRoom } from '@ds/crdt/prosemirror';
 import type { Entry, Notebook } from '../../src/notebook.ts';
 import { isElsewhere } from './connection.ts';
@@ -8,10 +8,6 @@ import { find } from './find.ts';
 import type { OpenedNote } from './note-cache.ts';
 import { badges, type Person } from './presence.ts';
 import { Toolbar } from './toolbar.ts';
-
-/** The delay before a local title edit is copied to the list. Remote users copy their own. */
-const OWN_TITLE_MS = 400;
-const OTHERS_TITLE_MS = 3_000;
 
 /** Remote cursors in their colours, excluding this browser's other tabs. */
 function cursorsIn(room: OpenedNote['room']): SharedContentRoom {
@@ -36,7 +32,6 @@ export class OpenNote {
   readonly #people = find('.bar .people');
   readonly #ends: readonly (() => void)[];
   #hasBegun = false;
-  #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(id: string, shared: OpenedNote, notebook: Notebook, me: Person) {
     this.#id = id;
@@ -49,16 +44,12 @@ export class OpenNote {
     this.#ends = [
       room.onStatus(() => this.#showOthers()),
       note.onChange((_change, origin) => {
-        const isOwn = origin === 'local';
-        if (isOwn) this.#begin();
-        if (isOwn) this.#after(OWN_TITLE_MS, () => this.#copyTitle());
-        else this.#repairTitleLater();
+        if (origin === 'local') this.#begin();
       }),
     ];
     this.tellName(me);
     this.#toolbar.show();
     this.#showOthers();
-    this.#repairTitleLater();
     // A note can open at any time. Taking the focus from a text field would send
     // the user's next keystrokes into the shared note.
     const isTypingElsewhere = document.activeElement instanceof HTMLInputElement;
@@ -70,8 +61,6 @@ export class OpenNote {
   }
 
   close(): void {
-    clearTimeout(this.#timer);
-    if (this.#hasBegun) this.#copyTitle();
     for (const end of this.#ends) end();
     this.#shared.room.setPresence({ isHere: false });
     this.#people.replaceChildren();
@@ -95,29 +84,5 @@ export class OpenNote {
     this.#hasBegun = true;
     if (this.#notebook.value.notes[0] === entry) return;
     this.#notebook.change(({ notes }) => notes.move(entry, 0));
-  }
-
-  /**
-   * Copies a title that its author did not copy, as when their page closed too early. A copy of the
-   * note that is offline, or still empty, may be older than the list, and must not rename it.
-   */
-  #repairTitleLater(): void {
-    this.#after(OTHERS_TITLE_MS, () => {
-      const { isConnected, isLoaded } = this.#shared.room.status;
-      const isCurrent = isConnected && isLoaded && titleOf(this.#shared.document) !== '';
-      if (isCurrent || this.#hasBegun) this.#copyTitle();
-    });
-  }
-
-  #after(ms: number, act: () => void): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(act, ms);
-  }
-
-  #copyTitle(): void {
-    const title = titleOf(this.#shared.document);
-    const entry = this.#entry;
-    if (entry === undefined || entry.title === title) return;
-    this.#notebook.change(({ notes }) => notes.set(entry, { title }));
   }
 }

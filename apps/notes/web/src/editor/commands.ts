@@ -12,6 +12,7 @@ import { type Command, type Plugin, TextSelection } from 'prosemirror-state';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
 import { editLink, followingLinks } from './links.ts';
 import { nodes, startOf } from './note-nodes.ts';
+import { joinTitle } from './title.ts';
 
 const line = nodes.nodes.line;
 
@@ -137,7 +138,14 @@ export function writing(own: Readonly<Record<string, Command>>): Plugin[] {
       'Mod-Enter': tickOff,
       'Shift-Enter': breakLine,
       Enter: chainCommands(leaveTitle, endList, openLineAbove, splitLine),
-      Backspace: chainCommands(undoInputRule, becomeText, removeEmptyAbove, joinTextblockBackward),
+      Backspace: chainCommands(
+        undoInputRule,
+        becomeText,
+        removeEmptyAbove,
+        joinTitle('Backspace'),
+        joinTextblockBackward,
+      ),
+      Delete: joinTitle('Delete'),
     }),
     keymap(baseKeymap),
     followingLinks,

@@ -30,7 +30,10 @@ export const dragging: Plugin = new Plugin<Drag | null>({
     apply(change, drag) {
       const next: Drag | null | undefined = change.getMeta(key);
       if (next !== undefined) return next;
-      return drag && { ...drag, at: change.mapping.map(drag.at) };
+      if (drag === null) return null;
+      // Once another user has deleted the line, its position belongs to the next one.
+      const { pos, deletedAfter } = change.mapping.mapResult(drag.at);
+      return deletedAfter ? null : { ...drag, at: pos };
     },
   },
   props: {
@@ -41,7 +44,7 @@ export const dragging: Plugin = new Plugin<Drag | null>({
         if (!grip.classList.contains('grip') || event.button !== 0) return false;
         const index = [...view.dom.children].indexOf(grip.parentElement as Element);
         event.preventDefault();
-        follow(view, startOf(view.state.doc, index));
+        follow(view, { at: startOf(view.state.doc, index), before: index });
         return true;
       },
     },
@@ -68,7 +71,7 @@ export function moveLine(state: EditorState, from: number, before: number): Tran
   return tr.setSelection(TextSelection.create(tr.doc, anchor + shift, $head.pos + shift));
 }
 
-function follow(view: EditorView, start: number): void {
+function follow(view: EditorView, start: Drag): void {
   const over = new AbortController();
   const { signal } = over;
   const show = (drag: Drag | null): void => view.dispatch(view.state.tr.setMeta(key, drag));
@@ -81,20 +84,20 @@ function follow(view: EditorView, start: number): void {
     const { top, bottom } = box.getBoundingClientRect();
     if (clientY < top + EDGE_PX) box.scrollBy(0, -EDGE_PX / 4);
     if (clientY > bottom - EDGE_PX) box.scrollBy(0, EDGE_PX / 4);
-    const { at = start } = key.getState(view.state) ?? {};
-    show({ at, before: childBelow(view, clientY) });
+    const dragged = key.getState(view.state);
+    if (dragged) show({ ...dragged, before: childBelow(view, clientY) });
   };
   const drop = (): void => {
     const dragged = key.getState(view.state);
     end();
     if (!dragged) return;
     const index = view.state.doc.resolve(dragged.at).index(0);
-    if (index < view.state.doc.childCount)
-      view.dispatch(moveLine(view.state, index, dragged.before));
+    view.dispatch(moveLine(view.state, index, dragged.before));
   };
   const giveUp = (event: KeyboardEvent): void => {
     if (event.key === 'Escape') end();
   };
+  show(start);
   addEventListener('pointermove', drag, { signal });
   addEventListener('pointerup', drop, { signal });
   addEventListener('pointercancel', end, { signal });

@@ -1,14 +1,15 @@
 /** The editor of one note: binds the shared document, key bindings and dragging. */
 import { redo, type SharedContentRoom, sharedContent, undo } from '@ds/crdt/prosemirror';
-import type { Node } from 'prosemirror-model';
 import { type Command, EditorState, Plugin } from 'prosemirror-state';
 import { EditorView } from 'prosemirror-view';
 import type { MarkName } from '../../../src/notebook.ts';
 import { writing } from './commands.ts';
 import { dragging, moveLine } from './dragging.ts';
+import { pastingLineBreaks } from './line-breaks.ts';
 import { LineView } from './line-view.ts';
-import { type Note, nodes } from './note-nodes.ts';
+import { isBlank, isUnwritten, type Note, nodes } from './note-nodes.ts';
 import { fromPlainText, toPlainText } from './plain-text.ts';
+import { editingTitle } from './title.ts';
 
 export interface NoteEditorOptions {
   readonly parent: HTMLElement;
@@ -38,6 +39,8 @@ export class NoteEditor {
     const plugins = [
       sharedContent(note, ['body'], { room }),
       ...writing(keys),
+      editingTitle,
+      pastingLineBreaks,
       dragging,
       new Plugin({ view: () => ({ update: changed }) }),
     ];
@@ -96,12 +99,4 @@ export class NoteEditor {
   close(): void {
     this.#view.destroy();
   }
-}
-
-function isUnwritten(doc: Node): boolean {
-  return doc.childCount === 2 && isBlank(doc.child(1)) && doc.child(1).attrs.kind === 'text';
-}
-
-function isBlank({ content }: Node): boolean {
-  return content.size === 0;
 }

@@ -46,7 +46,12 @@ export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Sc
   marks: {
     bold: {
       toDOM: () => ['strong', 0],
-      parseDOM: [{ tag: 'strong' }, { tag: 'b' }, { style: 'font-weight=bold' }],
+      parseDOM: [
+        { tag: 'strong' },
+        // Google Docs wraps all that it copies in a `<b>` with a normal weight.
+        { tag: 'b', getAttrs: ({ style }) => style.fontWeight !== 'normal' && null },
+        { style: 'font-weight', getAttrs: (weight) => /^(bold|[6-9]00)/.test(weight) && null },
+      ],
     },
     italic: {
       toDOM: () => ['em', 0],
@@ -91,4 +96,13 @@ export function startOf(doc: Node, index: number): number {
   let position = 0;
   for (let each = 0; each < index; each += 1) position += doc.child(each).nodeSize;
   return position;
+}
+
+/** Whether the note has nothing below its title but one empty line. */
+export function isUnwritten(doc: Node): boolean {
+  return doc.childCount === 2 && isBlank(doc.child(1)) && doc.child(1).attrs.kind === 'text';
+}
+
+export function isBlank({ content }: Node): boolean {
+  return content.size === 0;
 }
