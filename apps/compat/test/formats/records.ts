@@ -83,7 +83,10 @@ const idempotency = defineFormat({
   name: 'idempotency',
   async open(directory) {
     const store = await openLsm(directory);
-    return { calls: new IdempotentCalls({ store, clock: clockFrom() }), close: closing(store) };
+    return {
+      calls: new IdempotentCalls({ prefix: 'idempotency/', store, clock: clockFrom() }),
+      close: closing(store),
+    };
   },
   async fill({ calls }) {
     await calls.run('answered', () => ({ invoice: 17 }), { request: 'POST /invoices' });

@@ -53,7 +53,11 @@ const USERS: Record<string, (store: TypedView) => Promise<boolean>> = {
   },
   async resilience(store) {
     let hasRun = false;
-    await new IdempotentCalls({ store }).run('k', async () => (hasRun = true), { request: 'r' });
+    await new IdempotentCalls({ prefix: 'idempotency/', store }).run(
+      'k',
+      async () => (hasRun = true),
+      { request: 'r' },
+    );
     return !hasRun;
   },
   async 'storage-level'(store) {

@@ -34,7 +34,11 @@ describe.skipIf(!hasRedis && process.env.CI !== 'true')('idempotency keys on Red
     onTestFinished(() => nodeRedis.destroy());
     const buffers = nodeRedis.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer });
     const processes = [ioredis(), ioredis({ stringNumbers: true }), nodeRedis, buffers].map(
-      (redis) => new SharedIdempotentCalls({ store: new RedisIdempotencyStore({ redis }) }),
+      (redis) =>
+        new SharedIdempotentCalls({
+          prefix: 'idempotency/',
+          store: new RedisIdempotencyStore({ redis }),
+        }),
     );
     for (const first of processes.keys()) {
       const charge = vi.fn(async () => ({ paid: '5 €' }));
@@ -47,6 +51,7 @@ describe.skipIf(!hasRedis && process.env.CI !== 'true')('idempotency keys on Red
 
   it('keep apart keys that differ only in a lone surrogate', async () => {
     const calls = new SharedIdempotentCalls({
+      prefix: 'idempotency/',
       store: new RedisIdempotencyStore({ redis: ioredis() }),
     });
     const keys = ['a\ud800', 'a\ud801', 'a\ufffd'];
@@ -56,7 +61,11 @@ describe.skipIf(!hasRedis && process.env.CI !== 'true')('idempotency keys on Red
 
   it("honour the client's key prefix, expire results and delete released keys", async () => {
     const store = new RedisIdempotencyStore({ redis: ioredis({ keyPrefix: 'staging:' }) });
-    const calls = new SharedIdempotentCalls({ store, isUncertain: () => false });
+    const calls = new SharedIdempotentCalls({
+      prefix: 'idempotency/',
+      store,
+      isUncertain: () => false,
+    });
     await calls.run('paid', () => 5);
     await expect(calls.run('declined', () => Promise.reject(new Error('no')))).rejects.toThrow(
       'no',

@@ -13,7 +13,7 @@ const backoff = { initialMs: 1, maxMs: 1 };
 
 describe('an async function is rejected up front where a synchronous one is required', () => {
   const later = (async () => false) as never;
-  const calls = new IdempotentCalls({ store: new MemoryStore() });
+  const calls = new IdempotentCalls({ prefix: 'idempotency/', store: new MemoryStore() });
   it.each<[string, () => unknown]>([
     ['retryable', () => resilient({ retryable: later })],
     ['retryable', () => retry(sick, { attempts: 2, retryable: later })],

@@ -29,19 +29,19 @@ describe('idempotent calls', () => {
     const store = new MemoryStore();
     let done = 0;
     const answers = [IdempotentCalls, copy.IdempotentCalls].map((Calls) =>
-      new Calls({ store }).run('a', () => ++done),
+      new Calls({ prefix: 'idempotency/', store }).run('a', () => ++done),
     );
     expect(await Promise.all(answers)).toEqual([1, 1]);
   });
 
   it('run a request once, and repeat its result concurrently, later and after a restart', async () => {
     const store = new MemoryStore();
-    const calls = new IdempotentCalls({ store });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store });
     let done = 0;
     const charge = async () => ({ charge: ++done });
     const answers = await Promise.all([calls.run('a', charge), calls.run('a', charge)]);
     answers.push(await calls.run('a', charge));
-    answers.push(await new IdempotentCalls({ store }).run('a', charge));
+    answers.push(await new IdempotentCalls({ prefix: 'idempotency/', store }).run('a', charge));
     expect(answers).toEqual(new Array(4).fill({ charge: 1 }));
     expect(await calls.run('b', charge)).toEqual({ charge: 2 });
     expect(await calls.run('nothing', () => {})).toBeUndefined();
@@ -58,7 +58,11 @@ describe('idempotent calls', () => {
   // A common bug is to store a transient error and replay it after recovery.
   it('retry a request whose error had no effect', async () => {
     const isUncertain = (error: unknown) => (error as Error).message !== 'away';
-    const calls = new IdempotentCalls({ store: new MemoryStore(), isUncertain });
+    const calls = new IdempotentCalls({
+      prefix: 'idempotency/',
+      store: new MemoryStore(),
+      isUncertain,
+    });
     await expect(calls.run('a', () => Promise.reject(new Error('away')))).rejects.toThrow('away');
     expect(await calls.run('a', () => 'back')).toBe('back');
   });
@@ -71,8 +75,8 @@ describe('idempotent calls', () => {
     ['a serialization failure', coded({ code: '40001', severity: 'ERROR' })],
   ])('do not repeat a request whose last step failed with %s', async (_, error) => {
     const entrances = [
-      new IdempotentCalls({ store: new MemoryStore() }),
-      new idempotency.SharedIdempotentCalls({ store: new MapStore() }),
+      new IdempotentCalls({ prefix: 'idempotency/', store: new MemoryStore() }),
+      new idempotency.SharedIdempotentCalls({ prefix: 'idempotency/', store: new MapStore() }),
     ];
     for (const calls of entrances) {
       const charge = vi.fn(() => Promise.reject(error));
@@ -84,9 +88,12 @@ describe('idempotent calls', () => {
 
   it('do not repeat an uncertain request without whenUncertain', async () => {
     const store = new MemoryStore();
-    const calls = new IdempotentCalls({ store });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store });
     const before = new MemoryStore();
-    void new IdempotentCalls({ store: before }).run('crashed', () => new Promise(() => {}));
+    void new IdempotentCalls({ prefix: 'idempotency/', store: before }).run(
+      'crashed',
+      () => new Promise(() => {}),
+    );
     await store.write([...before.range()].map((entry) => ({ type: 'put', ...entry })));
     const late = new DOMException('no answer', 'TimeoutError');
     await expect(calls.run('late', () => Promise.reject(late))).rejects.toBe(late);
@@ -103,7 +110,7 @@ describe('idempotent calls', () => {
   });
 
   it('treat a lost connection as uncertain', async () => {
-    const calls = new IdempotentCalls({ store: new MemoryStore() });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store: new MemoryStore() });
     let charged = 0;
     const server = createServer(({ socket }) => {
       charged += 1;
@@ -122,7 +129,7 @@ describe('idempotent calls', () => {
     const store = new MemoryStore();
     let done = 0;
     const charge = () =>
-      new IdempotentCalls({ store }).run('a', async () => {
+      new IdempotentCalls({ prefix: 'idempotency/', store }).run('a', async () => {
         await new Promise(setImmediate);
         return { charge: ++done, note: undefined };
       });
@@ -131,7 +138,7 @@ describe('idempotent calls', () => {
   });
 
   it('give each caller its own copy of the result', async () => {
-    const calls = new IdempotentCalls({ store: new MemoryStore() });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store: new MemoryStore() });
     const order = async () => ({ items: ['tea'] });
     const [mine, yours] = await Promise.all([calls.run('a', order), calls.run('a', order)]);
     mine.items.push('milk');
@@ -139,7 +146,7 @@ describe('idempotent calls', () => {
   });
 
   it('reject a key that is reused with another request', async () => {
-    const calls = new IdempotentCalls({ store: new MemoryStore() });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store: new MemoryStore() });
     await calls.run('a', () => 'done', { request: '5 euros' });
     expect(await calls.run('a', () => 'twice', { request: '5 euros' })).toBe('done');
     const other = calls.run('a', () => 'twice', { request: '9 euros' });
@@ -149,7 +156,7 @@ describe('idempotent calls', () => {
   it('remove expired keys, so that the store does not grow', async () => {
     const clock = new ManualClock();
     const store = new MemoryStore();
-    const calls = new IdempotentCalls({ store, clock, retentionMs: 100 });
+    const calls = new IdempotentCalls({ prefix: 'idempotency/', store, clock, retentionMs: 100 });
     let done = 0;
     for (let i = 0; i < 1_000; i += 1) {
       await calls.run(`key ${i}`, () => ++done);
@@ -162,7 +169,12 @@ describe('idempotent calls', () => {
 
   it('keep a key that was reused after expiry while old ones are removed', async () => {
     const clock = new ManualClock();
-    const calls = new IdempotentCalls({ store: new MemoryStore(), clock, retentionMs: 100 });
+    const calls = new IdempotentCalls({
+      prefix: 'idempotency/',
+      store: new MemoryStore(),
+      clock,
+      retentionMs: 100,
+    });
     for (let i = 0; i < 10; i += 1) await calls.run(`old ${i}`, () => 'first');
     clock.advance(101);
     expect(await calls.run('old 9', () => 'again')).toBe('again');

@@ -5,7 +5,8 @@ import { MapStore } from '../support/map-store.ts';
 
 function deployment() {
   const [clock, store] = [new ManualClock(), new MapStore()];
-  const start = (own = clock) => new SharedIdempotentCalls({ store, clock: own, leaseMs: 300 });
+  const start = (own = clock) =>
+    new SharedIdempotentCalls({ prefix: 'idempotency/', store, clock: own, leaseMs: 300 });
   return { clock, store, start };
 }
 
