@@ -30,6 +30,7 @@ import {
   positive,
   required,
   type SharedPorts,
+  sharedByCopies,
   signal as signalKind,
   text,
 } from '@ds/internal';
@@ -60,7 +61,7 @@ export interface TieredCacheOptions<V>
       'maxEntries' | 'maxWeight' | 'weigh' | 'loadTimeoutMs' | 'policy' | 'clock' | 'random'
     >,
     SharedPorts {
-  /** The shared tier, such as a `RedisTier`. Closing the cache closes it. */
+  /** The shared tier, such as a `RedisTier`. It serves only this cache, and closes with it. */
   readonly tier: Tier;
   /** Time to live, in ms. Every stored value must have one. @default 86_400_000 (one day) */
   readonly ttlMs?: number;
@@ -128,6 +129,9 @@ const MAX_REFRESHES = 10_000;
 const REFRESH_INTERVAL_MS = 200;
 const DAY_MS = 86_400_000;
 
+/** Two caches on one tier would serve each other's values, and only one would get its invalidations. */
+const tiersInUse = /* @__PURE__ */ sharedByCopies('cache/tiers-in-use', () => new WeakSet<Tier>());
+
 /**
  * A cache in memory, in front of a store that all processes share, such as Redis. One process at a
  * time loads a key, and a load that started before a deletion or a `set` is not stored. Each
@@ -166,6 +170,11 @@ export class TieredCache<V> implements Disposable {
     const given = checkOptions('TieredCache', options, fields);
     const { tier, ttlMs = DAY_MS, weigh: weighValue, onProblem: _, ...rest } = given;
     const { staleWhileRevalidateMs = 0, serializer = JSON_SERIALIZER, ...local } = rest;
+    if (tiersInUse.has(tier)) {
+      throw new TypeError(
+        'TieredCache: the tier belongs to another cache; create a tier for each cache, with a prefix of its own',
+      );
+    }
 
     this.#tier = tier;
     this.#staleMs = staleWhileRevalidateMs;
@@ -193,6 +202,7 @@ export class TieredCache<V> implements Disposable {
     }
 
     tier.onChange((key) => this.#forget(key));
+    tiersInUse.add(tier);
   }
 
   /** Returns the value from memory if it is valid. Unlike {@link getShared}, it does not contact the store. */

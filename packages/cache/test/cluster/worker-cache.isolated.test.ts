@@ -22,8 +22,9 @@ function startCluster() {
     return opened;
   }
   return {
-    serve: (options: object) => openIn(false, () => serveCache(options)),
-    connect: (options: object) => openIn(true, () => connectCache<string>(options)),
+    serve: (options: object) => openIn(false, () => serveCache({ name: 'users', ...options })),
+    connect: (options: object) =>
+      openIn(true, () => connectCache<string>({ name: 'users', ...options })),
   };
 }
 

@@ -14,7 +14,7 @@ function stopTime(): void {
 }
 
 async function worker(): Promise<void> {
-  const cache = await connectCache<string>({ maxEntries: 10 });
+  const cache = await connectCache<string>({ name: 'users', maxEntries: 10 });
   const jobs = {
     fetch: () => cache.fetch('price', () => `loaded by ${cluster.worker!.id}`, { tags: ['shop'] }),
     large: async () => (await cache.fetch('large', () => `${cluster.worker!.id}`.repeat(5e6)))![0],
@@ -41,7 +41,7 @@ function ask(worker: Worker, job?: string): Promise<unknown> {
 }
 
 async function primary(): Promise<void> {
-  await serveCache({ maxEntries: 10 });
+  await serveCache({ name: 'users', maxEntries: 10 });
   const [first, second] = [cluster.fork(), cluster.fork()];
   await Promise.all([ask(first), ask(second)]);
   const shared = [await ask(first, 'fetch'), await ask(second, 'fetch')];

@@ -14,9 +14,15 @@ it('workers share one coherent cache, which outlasts them', async () => {
 }, 120_000);
 
 it('a call in the wrong place, or with wrong options, says so and leaves nothing open', async () => {
-  await expect(connectCache({ maxEntries: 1 })).rejects.toThrow('must be called in a worker');
-  await expect(serveCache({ maxEntries: 1, view: 1 } as never)).rejects.toThrow('view');
-  await expect(serveCache({ maxEntries: 1, ttlMs: 1 })).rejects.toThrow('pass it to connectCache');
-  await expect(serveCache({})).rejects.toThrow('must have a bound');
-  await (await serveCache({ maxEntries: 1 })).close();
+  await expect(connectCache({ name: 'users', maxEntries: 1 })).rejects.toThrow(
+    'must be called in a worker',
+  );
+  await expect(serveCache({ name: 'users', maxEntries: 1, view: 1 } as never)).rejects.toThrow(
+    'view',
+  );
+  await expect(serveCache({ name: 'users', maxEntries: 1, ttlMs: 1 })).rejects.toThrow(
+    'pass it to connectCache',
+  );
+  await expect(serveCache({ name: 'users' })).rejects.toThrow('must have a bound');
+  await (await serveCache({ name: 'users', maxEntries: 1 })).close();
 });

@@ -45,7 +45,7 @@ sweepValidation(redis, {
   TieredCache: {
     args: () => [
       {
-        tier,
+        tier: { ...tier },
         maxEntries: 3,
         maxWeight: 10,
         weigh: () => 1,
@@ -73,5 +73,8 @@ sweepValidation(redis, {
 });
 
 sweepValidation(next, {
-  nextCacheHandler: { args: () => [new redis.TieredCache({ tier, maxEntries: 3 })], anyKey: ['0'] },
+  nextCacheHandler: {
+    args: () => [new redis.TieredCache({ tier: { ...tier }, maxEntries: 3 })],
+    anyKey: ['0'],
+  },
 });
