@@ -29,7 +29,7 @@ describeWithPostgres(`beside release ${RELEASE} on PostgreSQL`, () => {
 
     const open = async (version: typeof current) => ({
       journal: await version.openPostgresJournal({ pool }),
-      kv: textKv(await version.openPostgresKv({ pool })),
+      kv: textKv(await version.openPostgresKv({ pool, schema: 'kv' })),
     });
     const [old, upgraded] = [await open(released), await open(current)];
     const bookmark = new Bookmark();

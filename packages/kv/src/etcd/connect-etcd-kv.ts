@@ -28,11 +28,10 @@ export interface EtcdKvOptions {
   /** Client URLs of members of one cluster, such as `https://etcd-1:2379`. */
   readonly endpoints: readonly string[];
   /**
-   * Precedes every key in etcd. It must not be empty, or a prefix of another store's prefix.
-   *
-   * @default 'kv/'
+   * Precedes every key in etcd, and names the store: all clients with the same prefix share their
+   * keys. It must not be empty, or a prefix of another store's prefix.
    */
-  readonly prefix?: string | undefined;
+  readonly prefix: string;
   /** The trusted authority and the client's certificate. Requires `https` endpoints. */
   readonly tls?: EtcdTls | undefined;
   /** The etcd user. Over `http`, credentials are sent in the clear. */
@@ -99,9 +98,11 @@ const FIELDS = {
       (value) => Array.isArray(value) && value.length > 0 && [...value].every(isEndpoint),
     ),
   ),
-  prefix: matching(
-    'a string of 1 to 256 characters without lone surrogates',
-    /^\P{Surrogate}{1,256}$/u,
+  prefix: required(
+    matching(
+      "a string that no other store uses, such as 'shop/', of 1 to 256 characters without lone surrogates",
+      /^\P{Surrogate}{1,256}$/u,
+    ),
   ),
   tls: validator<EtcdTls>('an object', (value) => typeof value === 'object' && value !== null),
   user: name,
@@ -131,7 +132,7 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
     throw new TypeError('connectEtcdKv: user and password must be given together');
   }
   const tls = given.tls && checkTls(given.tls, endpoints);
-  const prefix = new TextEncoder().encode(given.prefix ?? 'kv/');
+  const prefix = new TextEncoder().encode(given.prefix);
   // A key may occur in a comparison, an operation, and the read that explains a failure.
   const overhead = 1_024 + 3 * maxTxnOps * (prefix.length + MAX_KEY_BYTES + 32);
   if (maxRequestBytes < overhead + 4 * MAX_KEY_BYTES) {
@@ -164,7 +165,7 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
     return call.finally(() => calls.delete(call));
   };
   const kv = createKv({
-    namespace: given.prefix ?? 'kv/',
+    namespace: given.prefix,
     guarantees: {
       reads: ['linearizable'],
       causalReads: true,

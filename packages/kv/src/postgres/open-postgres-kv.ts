@@ -30,12 +30,10 @@ export interface PostgresKvOptions {
    */
   readonly pool: PostgresPool;
   /**
-   * The schema of the tables, which are created if missing. Each schema holds one store. Lowercase
-   * letters, digits and `_`.
-   *
-   * @default 'kv'
+   * The schema of the tables, which are created if missing. It names the store: all calls with the
+   * same schema share their keys. Lowercase letters, digits and `_`.
    */
-  readonly schema?: string | undefined;
+  readonly schema: string;
   /**
    * The longest duration of a call, including the waits for a connection, the lock and a standby.
    * @default 10_000
@@ -73,7 +71,7 @@ export interface PostgresKv extends Kv {
 
 const FIELDS = {
   pool: required<PostgresPool>(anyPool),
-  schema: schemaName,
+  schema: required(schemaName),
   timeoutMs: number(1, 2 ** 31 - 1),
   pollIntervalMs: number(1, 2 ** 31 - 1),
   retainedRevisions: integer(1),
@@ -92,7 +90,7 @@ const FIELDS = {
  */
 export async function openPostgresKv(options: PostgresKvOptions): Promise<PostgresKv> {
   const given = checkOptions('openPostgresKv', options, FIELDS);
-  const { pool, schema = 'kv', timeoutMs = 10_000 } = given;
+  const { pool, schema, timeoutMs = 10_000 } = given;
   const shutdown = new Shutdown({ clock: systemClock, error: abortedClose });
   const database = {
     pool,

@@ -286,7 +286,11 @@ describeWithEtcd('a Kv on etcd', () => {
   });
 
   it('an aborted close reports the write that a frozen member has not confirmed', async () => {
-    const kv = await connectEtcdKv({ endpoints: single.endpoints, timeoutMs: 3_600_000 });
+    const kv = await connectEtcdKv({
+      endpoints: single.endpoints,
+      prefix: 'kv/',
+      timeoutMs: 3_600_000,
+    });
     await single.freeze(0);
     onTestFinished(() => single.thaw(0));
 

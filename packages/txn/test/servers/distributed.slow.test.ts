@@ -57,7 +57,7 @@ describeWithPostgres('transactions on PostgreSQL', () => {
       database: 'postgres',
     });
     onTestFinished(() => pool.end().then(() => server.stop()));
-    const open = () => openPostgresKv({ pool, timeoutMs: 60_000 });
+    const open = () => openPostgresKv({ pool, schema: 'kv', timeoutMs: 60_000 });
     await bank([await open(), await open()]);
   });
 });

@@ -73,7 +73,7 @@ export async function openApplication(
   const broker = await openBroker({ journal: brokerJournal });
   const queue = await broker.queue<string>('jobs', { leaseMs: 3_000, maxAttempts: 100 });
   const topic = await broker.topic<string>('news', { partitions: 1 });
-  const kv = textKv(await openPostgresKv({ pool }));
+  const kv = textKv(await openPostgresKv({ pool, schema: 'kv' }));
   const session = { bookmark: new Bookmark(), ack: undefined };
 
   const worked = new Set<string>();
