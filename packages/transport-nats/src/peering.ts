@@ -44,6 +44,11 @@ const NO_NONCE = Buffer.alloc(NONCE_BYTES);
 export interface Wire {
   /** Sends a packet, or discards it while there is no connection. */
   publish(subject: string, packet: Buffer): void;
+  /**
+   * Is called once per heartbeat, and may end the connection. Returns whether the node has received
+   * all that had reached the server, so that a peer's silence is that peer's own.
+   */
+  checkServer(): boolean;
   maxPayloadBytes(): number;
   randomBytes(length: number): Buffer;
 }
@@ -226,13 +231,14 @@ export class Peering {
     const { clock, heartbeatIntervalMs, deadAfterMs } = this.#options;
     this.#timer?.cancel();
     this.#timer = clock.setTimer(heartbeatIntervalMs, () => this.#heartbeat());
+    const countsSilence = this.#wire.checkServer();
     this.#send(this.#subjects.toAll, ANNOUNCE, NO_NONCE, NO_NONCE);
     for (const [id, challenge] of this.#challenges) {
       if (challenge.idleMs >= deadAfterMs) this.#challenges.delete(id);
       challenge.idleMs += heartbeatIntervalMs;
     }
     for (const [id, { session }] of this.#peers) {
-      if (session.heartbeat()) continue;
+      if (session.heartbeat(countsSilence)) continue;
       this.#problems.lost(id, `was silent for ${deadAfterMs} ms`);
       this.#problems.interrupted(id, session.unconfirmedPacketBytes);
       this.#end(id);

@@ -120,10 +120,11 @@ export class Session {
   /**
    * Sends a heartbeat, or returns false if the peer has been silent for `deadAfterMs`. Silence is
    * counted in heartbeats, so that a pause of this process is not blamed on the peer.
+   * @param countsSilence is false if the peer's packets may be queued behind a large message
    */
-  heartbeat(): boolean {
+  heartbeat(countsSilence: boolean): boolean {
     if (this.#silentMs >= this.#options.deadAfterMs) return false;
-    this.#silentMs += this.#options.heartbeatIntervalMs;
+    if (countsSilence) this.#silentMs += this.#options.heartbeatIntervalMs;
     this.#acknowledge();
     return true;
   }

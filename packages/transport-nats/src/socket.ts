@@ -3,8 +3,8 @@
  *
  * The client reconnects and discovers further servers automatically. It does not recover in three
  * cases, in which this class replaces it: it has given up; the server rejected a subscription, which
- * the client does not retry; or the server stopped responding, where the client first waits for its
- * socket to drain.
+ * the client does not retry; or the server stopped responding. The client's own pings would take a
+ * large message on a slow link for that, so server-watch.ts decides it.
  *
  * The client is allowed to give up because it hides why an attempt to reconnect failed, such as an
  * expired certificate. A new client rejects with the cause.
@@ -21,10 +21,16 @@ import { NatsTransportError } from './errors.ts';
 import { MIN_PAYLOAD_BYTES, type ResolvedOptions } from './options.ts';
 import type { Wire } from './peering.ts';
 import { ServerPool } from './server-pool.ts';
+import { ServerWatch } from './server-watch.ts';
 import { Subjects } from './subjects.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 const RECONNECT_WAIT_MS = 250;
+
+/** The client counts only whole messages, so a partial one shows only in its private socket. */
+interface ClientInternals {
+  readonly protocol?: { readonly transport?: { readonly socket?: { readonly bytesRead: number } } };
+}
 
 export interface SocketEvents {
   up(): void;
@@ -39,6 +45,7 @@ export class NatsSocket implements Wire {
   readonly #pool: ServerPool;
   /** The client in use, which may be reconnecting. */
   #client: NatsConnection | undefined;
+  #serverWatch: ServerWatch;
   #retry: Timer | undefined;
   #up = false;
   /** The last server that was connected. When a status reports its loss, the client may already name the next. */
@@ -49,6 +56,7 @@ export class NatsSocket implements Wire {
     this.#options = options;
     this.#events = events;
     this.#pool = new ServerPool(options);
+    this.#serverWatch = new ServerWatch(options);
   }
 
   /** The `host:port` of the connected server. */
@@ -75,20 +83,35 @@ export class NatsSocket implements Wire {
     }
   }
 
+  checkServer(): boolean {
+    const client = this.#client;
+    if (!this.#up || client === undefined) return true;
+    const watch = this.#serverWatch;
+    const socket = (client as ClientInternals).protocol?.transport?.socket;
+    const state = watch.endInterval(socket?.bytesRead ?? 0);
+    if (state === 'silent') {
+      this.#leaveSilentServer(client);
+      return false;
+    }
+    // A ping fails only with its connection, whose loss is also a status of the client.
+    client.flush().then(
+      () => watch.notePong(),
+      () => {},
+    );
+    return state === 'current';
+  }
+
   /**
    * Connects, subscribes and checks the permissions.
    * @throws {NatsTransportError}
    */
   async open(): Promise<void> {
-    const { deadAfterMs } = this.#options;
     let client: NatsConnection | undefined;
     try {
       client = await connect({
         name: `ds ${this.#options.cluster} ${this.#options.self}`,
         timeout: CONNECT_TIMEOUT_MS,
         reconnectTimeWait: RECONNECT_WAIT_MS,
-        // By default the client takes minutes to notice a server that does not respond.
-        pingInterval: Math.ceil(deadAfterMs / 2),
         noEcho: true,
         ...this.#options.connect,
         ...this.#pool.clientOptions(),
@@ -151,8 +174,7 @@ export class NatsSocket implements Wire {
       } else if (status.type === 'update') {
         if (this.#up) this.#pool.update(client);
       } else if (status.type === 'staleConnection') {
-        this.#pool.avoid(this.#server);
-        this.#replace(client, lost(this.#server));
+        this.#leaveSilentServer(client);
       } else if (status.type === 'close') {
         this.#replace(client, this.#up ? lost(this.#server) : undefined);
       } else if (status.type === 'error') {
@@ -183,6 +205,7 @@ export class NatsSocket implements Wire {
       this.#replace(client, problem);
       return;
     }
+    this.#serverWatch = new ServerWatch(this.#options);
     this.#up = true;
     this.#events.up();
   }
@@ -191,6 +214,11 @@ export class NatsSocket implements Wire {
     this.#up = false;
     if (problem !== undefined) this.#events.problem(problem);
     this.#events.down();
+  }
+
+  #leaveSilentServer(client: NatsConnection): void {
+    this.#pool.avoid(this.#server);
+    this.#replace(client, lost(this.#server));
   }
 
   #replace(client: NatsConnection, problem: NatsTransportError | undefined): void {

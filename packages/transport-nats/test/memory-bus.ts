@@ -56,6 +56,7 @@ export class MemoryBus {
         for (const list of [this.queue, this.history]) list.push({ subject, packet });
       },
       maxPayloadBytes: () => this.maxPayloadBytes,
+      checkServer: () => true,
       randomBytes: (length: number) =>
         createHash('sha256')
           .update(`${this.#draws++}`)

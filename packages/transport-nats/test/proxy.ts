@@ -50,6 +50,18 @@ export class TcpProxy {
     for (const [client, server] of this.#pairs) server.unpipe(client);
   }
 
+  /** Passes the server's data on slowly but steadily. */
+  throttle(bytesPerTick: number, tickMs: number): void {
+    this.stall();
+    for (const [client, server] of this.#pairs) {
+      const timer = setInterval(() => {
+        const chunk = server.read(Math.min(bytesPerTick, server.readableLength || 1));
+        if (chunk !== null) client.write(chunk);
+      }, tickMs);
+      client.on('close', () => clearInterval(timer));
+    }
+  }
+
   resume(): void {
     for (const [client, server] of this.#pairs) server.pipe(client);
   }

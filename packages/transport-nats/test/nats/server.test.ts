@@ -294,6 +294,19 @@ describe.skipIf(!hasNats)('a slow consumer', () => {
     expect(b.events).toEqual(['up', 'up']);
   });
 
+  it('on a slow link stays connected to all while it receives a large message', async () => {
+    const server = await start();
+    const proxy = closeLater(await TcpProxy.start(server.port));
+    const branch = await join('branch', proxy, { heartbeatIntervalMs: 100, deadAfterMs: 1_000 });
+    const [office, other] = [await join('office', server), await join('other', server)];
+    await connected(branch, office, other);
+    // The message takes three times `deadAfterMs`.
+    proxy.throttle(3_000, 10);
+    office.channel.send('branch', 'x'.repeat(900_000));
+    await until(() => branch.received.length > 0 || branch.events.includes('down'));
+    expect(branch.events).not.toContain('down');
+  });
+
   it('that the server disconnects starts a new incarnation', async () => {
     const { server, proxy, a, b, sent } = await stalled('max_pending: 1MB', 32 * 2 ** 20);
     await server.logged(/(Slow Consumer)/);
