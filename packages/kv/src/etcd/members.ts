@@ -2,10 +2,13 @@
  * Failover between the members of one etcd cluster, and authentication.
  *
  * Calls go to one member until it fails. Before a member is used, and again after any failure or
- * lost connection, a handshake gets a token and makes a linearizable read. That proves that the
- * member has the right cluster id and can reach a quorum. Checking first matters for writes,
+ * lost connection, a handshake makes a linearizable read. That proves that the member has the right
+ * cluster id and can reach a quorum. Checking first matters for writes,
  * because a write cannot be retried once it is sent: etcd reports "no leader" (no effect) with the
  * same status as a timeout (unknown effect).
+ *
+ * A login costs etcd a password hash, and all calls wait for it. A cancelled call also ends a
+ * connection, so a handshake keeps the last token, and logs in only if the member refuses that.
  *
  * One bad member never fails a call. A failed handshake is reported only after the other members
  * have been tried too.
@@ -67,6 +70,8 @@ export class Members {
   readonly #attemptMs: number;
   #index = 0;
   #link: Promise<Link> | undefined;
+  /** From the last login. Each member accepts it. */
+  #token: string | undefined;
   /** The gateway's count when the handshake of `#link` began. */
   #disconnects = 0;
   /** The latest handshake, until it has ended. */
@@ -121,6 +126,7 @@ export class Members {
               refusals += 1;
               if (refusals === MAX_REFUSALS) throw refused(error);
             }
+            if (this.#token === link.token) this.#token = undefined;
             if (this.#link === linking) this.#link = undefined;
             continue;
           }
@@ -250,7 +256,11 @@ export class Members {
   async #handshake(gateway: Gateway): Promise<Link> {
     let link: Link | undefined;
     try {
-      link = { gateway, token: await this.#authenticate(gateway) };
+      const kept = { gateway, token: this.#token };
+      if (kept.token !== undefined && (await this.#isAccepted(kept))) return kept;
+
+      this.#token = await this.#authenticate(gateway);
+      link = { gateway, token: this.#token };
       await this.probe(link, this.#closed.signal);
       return link;
     } catch (error) {
@@ -264,6 +274,18 @@ export class Members {
           ? !isOvertaken
           : failure === Status.permissionDenied || failure === 'foreign' || failure === 'untrusted';
       throw isRefusal ? new HandshakeRefusal(gateway, error) : error;
+    }
+  }
+
+  /** Probes with an earlier token. Any failure but a refusal is the member's, and is thrown. */
+  async #isAccepted(link: Link): Promise<boolean> {
+    try {
+      await this.probe(link, this.#closed.signal);
+      return true;
+    } catch (error) {
+      if (!(error instanceof GatewayError && REFUSALS.includes(error.failure))) throw error;
+      this.#token = undefined;
+      return false;
     }
   }
 

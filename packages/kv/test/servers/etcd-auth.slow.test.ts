@@ -6,6 +6,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore the transport's tests own the test certificate
 import { CERTIFICATE, CERTIFICATE_KEY } from '../../../transport-ws/test/support/certificate.ts';
@@ -137,6 +138,28 @@ describeWithEtcd('a Kv on etcd with authentication', () => {
       await kv.put('b', '2');
       expect(await next(1)).toEqual(['b=2']);
     });
+  });
+
+  it('a cancelled call causes no login', async () => {
+    const countLogins = async (): Promise<number> => {
+      const metrics = await (await fetch(`${etcd.endpoints[0]}/metrics`)).text();
+      return Number(/started_total\{grpc_method="Authenticate".*\} (\d+)/.exec(metrics)![1]);
+    };
+    const kv = await connect(login);
+    // The stores of earlier tests may still renew their tokens.
+    await Promise.all(stores.splice(0, stores.length - 1).map((other) => other.close()));
+    const [before, startedAtMs] = [await countLogins(), performance.now()];
+    for (let call = 0; call < 20; call += 1) {
+      const request = new AbortController();
+      const read = kv.get('a', { signal: request.signal });
+      await nextTurn();
+      request.abort();
+      await Promise.allSettled([read]);
+      await kv.get('a');
+    }
+    // A token of this server lasts at least two seconds.
+    const expiries = Math.ceil((performance.now() - startedAtMs) / 2_000);
+    expect((await countLogins()) - before).toBeLessThanOrEqual(expiries);
   });
 
   // Retried, because a machine that stalls a probe for its whole timeout rightly causes a reset.
