@@ -4,6 +4,7 @@
  */
 
 export const SQLSTATE = {
+  featureNotSupported: '0A000',
   insufficientPrivilege: '42501',
   lockNotAvailable: '55P03',
   /** Also by `statement_timeout`. */
@@ -31,6 +32,14 @@ export function missingRow(table: string): string {
 export function sqlstateOf(error: unknown): string {
   const code = (error as { code?: unknown } | null | undefined)?.code;
   return typeof code === 'string' && /^(?!E)[0-9A-Z]{5}$/.test(code) ? code : '';
+}
+
+/**
+ * Whether the server itself has answered, although with an error. A pooler reports its own failures
+ * in class 08, as PgBouncer does after its `query_wait_timeout`, when no server has seen the statement.
+ */
+export function isServerAnswer(error: unknown): boolean {
+  return /^(?!08)./.test(sqlstateOf(error));
 }
 
 /**

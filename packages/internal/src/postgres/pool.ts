@@ -1,6 +1,7 @@
 /** The application's pool, and the precautions that `pg`'s default options call for. */
 import type { TimerSource } from '../concurrency/shared-timer.ts';
 import { sharedByCopies, type Validator, validator } from '../index.ts';
+import { SQLSTATE } from './errors.ts';
 
 /** The subset of `pg`'s PoolClient that is used. */
 export interface Client {
@@ -74,6 +75,20 @@ export function hasNoIdleClient(pool: Pool): boolean {
 /** The server process that the client was told of. A pooler gives its clients ids of its own. */
 export function processOf(client: Client): number | undefined {
   return (client as { processID?: number }).processID;
+}
+
+/**
+ * Refuses a client of `pg.native`, which emits no notices. Only a notice tells that the wait for a
+ * standby was cancelled, so a commit that a failover can lose would be acknowledged. The check is made
+ * on the client, because the pool may be wrapped.
+ */
+export function checkEmitsNotices(client: Client): void {
+  if (!('native' in client)) return;
+  const message =
+    'a pool of pg.native cannot tell whether a commit has reached the synchronous standby; ' +
+    'pass a pg.Pool, and unset NODE_PG_FORCE_NATIVE';
+  // With this code, every store takes it for a misconfiguration instead of an outage.
+  throw Object.assign(new TypeError(message), { code: SQLSTATE.featureNotSupported });
 }
 
 /** With its option `pipeline`, `pg` closes a socket only once every statement has been answered. */

@@ -10,6 +10,7 @@ import {
   IS_STANDBY,
   isDataError,
   isRolledBack,
+  isServerAnswer,
   lastRows,
   mayBeBusy,
   peerTimeout,
@@ -207,7 +208,7 @@ function noteOutcome(
 ): void {
   if (connection === undefined && mayBeBusy(pool)) return;
   const isAnswered =
-    failure === undefined || sqlstateOf(failure) !== '' || connection?.backend !== undefined;
+    failure === undefined || isServerAnswer(failure) || connection?.backend !== undefined;
   semaphore?.noteOutcome(isAnswered ? undefined : () => failed(failure));
 }
 

@@ -69,7 +69,7 @@ export interface PostgresServer extends PostgresNode {
    */
   startReplica(from?: 'files'): Promise<PostgresNode>;
   /** Starts PgBouncer in transaction mode on port 6432 of the returned socket directory. */
-  startPooler(): Promise<string>;
+  startPooler(moreSettings?: readonly string[]): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -157,11 +157,12 @@ export async function startPostgres(original?: PostgresNode): Promise<PostgresSe
       replicas.push(await nodeOf(copy, sockets));
       return replicas.at(-1)!;
     },
-    async startPooler() {
+    async startPooler(moreSettings = []) {
       if (pooler === undefined) throw new Error('install pgbouncer (Debian: apt-get install it)');
       const settings = [
         ...['[databases]', `postgres = host=${folder} user=postgres`, '[pgbouncer]'],
         ...[`unix_socket_dir = ${folder}`, 'auth_type = any', 'pool_mode = transaction'],
+        ...moreSettings,
       ];
       writeFileSync(join(folder, 'pooler.ini'), `${settings.join('\n')}\n`);
       const child = spawn(pooler, ['pooler.ini'], options);
