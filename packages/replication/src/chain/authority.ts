@@ -11,14 +11,15 @@ import { deadline } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { KvError, type KvProblem, type Version } from '@ds/kv';
 import type { ReplicaLog } from '../log/replica-log.ts';
+import { type LeaseStart, leaseStart } from './lease.ts';
 import type { Settings } from './options.ts';
 import { decodeView, encodeView, initialView, isSameView, type View } from './view.ts';
 
 export interface StoredView {
   readonly view: View;
   readonly version: Version;
-  /** The monotonic time before the call that read or wrote the view. */
-  readonly startedAt: number;
+  /** The time before the call that read or wrote the view. */
+  readonly startedAt: LeaseStart;
 }
 
 /** The parts of the node that its authority consults. */
@@ -65,7 +66,7 @@ export class Authority {
   /** Whatever view the authority holds. */
   async peek(): Promise<StoredView | undefined> {
     const { authority, viewKey, cluster, clock } = this.#settings;
-    const startedAt = clock.monotonic();
+    const startedAt = leaseStart(clock);
     const entry = await this.#call((signal) =>
       authority.get(viewKey, { consistency: 'linearizable', signal }),
     );
@@ -132,7 +133,7 @@ export class Authority {
     const { authority, viewKey, clock } = this.#settings;
     const view = { ...next, epoch: next.epoch + 1 };
     const condition = expected === undefined ? 'absent' : { version: expected };
-    const startedAt = clock.monotonic();
+    const startedAt = leaseStart(clock);
     try {
       const version = await this.#call((signal) =>
         authority.put(viewKey, encodeView(view), { if: condition, signal }),

@@ -9,10 +9,24 @@
  * If every monotonic clock runs at a rate within 1 ± drift, a lease lasts at most leaseMs / (1 -
  * drift) of real time. Waiting (1 + drift) times that long on the local clock therefore outlasts
  * it.
+ *
+ * The monotonic clock stops while the host is suspended, so a lease also ends by the wall clock. A
+ * wrong wall clock can only end it early. The wait for a removed node must not end early, and so uses
+ * the monotonic clock alone.
  */
 import type { Clock } from '@ds/clock';
 import type { Settings } from './options.ts';
 import type { View } from './view.ts';
+
+/** A reading of both clocks. */
+export interface LeaseStart {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+}
+
+export function leaseStart(clock: Clock): LeaseStart {
+  return { monotonicMs: clock.monotonic(), wallMs: clock.now() };
+}
 
 export class Lease {
   /** The longest that this node's lease lasts, in real time. */
@@ -20,6 +34,7 @@ export class Lease {
   readonly #settings: Settings;
   readonly #clock: Clock;
   #expiresAt = Number.NEGATIVE_INFINITY;
+  #expiresAtWallMs = Number.NEGATIVE_INFINITY;
   #revocation = { epoch: 0, endsAt: 0 };
 
   constructor(settings: Settings) {
@@ -29,9 +44,10 @@ export class Lease {
   }
 
   /** Records the view that a call begun at `startedAt` read or wrote. */
-  renew(view: View, startedAt: number): void {
+  renew(view: View, startedAt: LeaseStart): void {
     const { leaseMs, maxClockDrift } = this.#settings;
-    this.#expiresAt = startedAt + leaseMs;
+    this.#expiresAt = startedAt.monotonicMs + leaseMs;
+    this.#expiresAtWallMs = startedAt.wallMs + leaseMs;
     if (view.revokedAt === this.#revocation.epoch) return;
     const endsAt = this.#clock.monotonic() + view.revokedMs * (1 + maxClockDrift);
     this.#revocation = { epoch: view.revokedAt, endsAt };
@@ -42,7 +58,7 @@ export class Lease {
   }
 
   isValid(): boolean {
-    return this.#clock.monotonic() < this.#expiresAt;
+    return this.#clock.monotonic() < this.#expiresAt && this.#clock.now() < this.#expiresAtWallMs;
   }
 
   /** Whether the leases that the latest view revokes have expired. */

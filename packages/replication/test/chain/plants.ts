@@ -21,6 +21,14 @@ export const CHAIN: Mutants = {
           sound.call(this, { ...view, revokedMs: view.revokedMs * 0.5 }, startedAt);
         },
     ),
+    'a lease stands still during a suspend': replacing(
+      Lease,
+      'renew',
+      (sound) =>
+        function (this: Lease, view, startedAt) {
+          sound.call(this, view, { ...startedAt, wallMs: Number.POSITIVE_INFINITY });
+        },
+    ),
     'a dirty key is read without asking the tail': replacing(Calls, 'isDirty', () => () => false),
     'a node commits what its successor has synced': replacing(
       ChainNode,

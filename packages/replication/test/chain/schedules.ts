@@ -81,6 +81,19 @@ export const FAULTS: Readonly<Record<string, Schedule>> = {
     { maxClockDrift: 0.4, leaseMs: 1_000, failureTimeoutMs: 120, timeoutMs: 5_000 },
   ),
 
+  'a node that was removed while its host was suspended serves no stale read': schedule(
+    async (cluster, world) => {
+      world.suspend('c');
+      await world.runFor(20 * LEASE_MS);
+      await cluster.run(cluster.node('a').put('k', 'new'));
+      world.partition([['c'], ['a', 'b', AUTHORITY]]);
+      world.resume('c');
+      await assert.rejects(read(cluster, 'c'), { code: 'KV_UNAVAILABLE' });
+      world.heal();
+      await expectEverywhere(cluster, 'new');
+    },
+  ),
+
   'a dirty key is read at the version that the tail has committed': schedule(
     async (cluster, world) => {
       const written = cluster.node('a').put('k', 'new');
