@@ -14,6 +14,7 @@ import {
 import { huntWriteBehindBug, WRITE_BEHIND_BUGS } from './write-behind-bugs.ts';
 
 const SOURCES = 'packages/cache/src/cluster';
+const CACHE = 'packages/cache/src/cache.ts';
 
 type Attempt = (seed: number) => Promise<Catch | undefined>;
 
@@ -52,6 +53,15 @@ function broadcast(patch: Patch): Attempt {
     url,
     patch,
     ({ runBroadcast }, seed) => runBroadcast(seed),
+  );
+}
+
+function staleness(patch: Patch): Attempt {
+  const url = new URL('./unit/staleness-scenario.ts', import.meta.url);
+  return throwsWithPatch<typeof import('./unit/staleness-scenario.ts')>(
+    url,
+    patch,
+    ({ runStaleness }, seed) => runStaleness(seed),
   );
 }
 
@@ -149,6 +159,21 @@ export const plantedBugs: readonly PlantedBug[] = [
     story: broadcast,
   },
   { name: 'a lease survives a host suspend', clock: sleepy, shownBy: 'sleeps' },
+  {
+    name: 'a TTL stands still during a host suspend',
+    patch: { file: CACHE, find: 'new SuspendAwareClock(clock)', replace: 'clock' },
+    story: staleness,
+  },
+  {
+    name: 'a value that gets a tag late escapes its deletion',
+    patch: { file: CACHE, find: 'this.#missedTagDeletion(slot, options.tags)', replace: 'false' },
+    story: staleness,
+  },
+  {
+    name: 'a loaded value counts as newer than the tag deletions during its load',
+    patch: { file: CACHE, find: 'isStored && this.#loads.sawTagDeletion(load)', replace: 'false' },
+    story: staleness,
+  },
 ];
 
 function simulation({ patch = [], clock, shownBy }: PlantedBug): Attempt {

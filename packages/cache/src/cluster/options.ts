@@ -60,7 +60,9 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   readonly maxTrackedKeys?: number;
   /**
    * Called once for each owner that has never been connected, as when the view's names differ from
-   * the transport's, and for each peer that keeps using another view. @default console.warn
+   * the transport's, for each that has never answered, and for each peer that keeps using another view.
+   * It is also told, at most once a minute, that this process stalled beyond its leases during a load.
+   * @default console.warn
    */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }

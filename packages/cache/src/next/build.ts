@@ -25,6 +25,8 @@ export interface Build {
   readonly id: string;
   /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
   readonly startedAtMs: number;
+  /** Whether `startedAtMs` is known. It is not if the build ran without the handler. */
+  readonly isDated: boolean;
   /** `startedAtMs` if it is known, or else a file's time. A page's `revalidate` counts from it. */
   readonly lastModified: number;
   /** Whether each server keeps the results of `'use cache'` in its own memory. */
@@ -157,6 +159,7 @@ export async function readBuild(
     id:
       id.trim() + (deploymentId ? `/${deploymentId}` : '') + (fingerprint ? `@${fingerprint}` : ''),
     startedAtMs: startedAtMs || 1,
+    isDated: startedAtMs > 0,
     // Reproducible images date their files at 0, which Next.js would take for "now".
     lastModified: startedAtMs || (await files.modifiedAtMs('../BUILD_ID')) || 1,
     hasLocalUseCache:

@@ -1,5 +1,6 @@
 /** The entries that a `TieredCache` keeps in memory, and their conversion from stored text. */
 import type { Clock } from '@ds/clock';
+import { SuspendAwareClock } from '@ds/clock/internal';
 import { deepFreeze } from '@ds/internal';
 import type { Lease } from '../lease.ts';
 import { carriesAll } from '../tags.ts';
@@ -16,7 +17,7 @@ export interface MemoryEntry {
   readonly lease: Lease;
   /** Undefined for a result that is not cached, and so needs no tags. */
   readonly tags: readonly string[] | undefined;
-  /** When the value becomes stale, on the monotonic clock. Set only if stale values are kept. */
+  /** When the value becomes stale, on the codec's clock. Set only if stale values are kept. */
   readonly staleAtMs?: number;
 }
 
@@ -25,13 +26,13 @@ const ENTRY_BYTES = 300;
 
 export class EntryCodec<V> {
   readonly #serializer: Serializer<V>;
-  readonly #clock: Clock;
+  readonly #clock: SuspendAwareClock;
   /** The cache's `staleWhileRevalidateMs`. */
   readonly #staleMs: number;
 
   constructor(serializer: Serializer<V>, clock: Clock, staleMs: number) {
     this.#serializer = serializer;
-    this.#clock = clock;
+    this.#clock = new SuspendAwareClock(clock);
     this.#staleMs = staleMs;
   }
 

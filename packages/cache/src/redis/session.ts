@@ -27,6 +27,16 @@ export interface SessionOptions extends PrimariesOptions {
   readonly random: () => number;
   /** Called with a key that another process changed, or `undefined` if any key may have changed. */
   readonly onChange: (key: string | undefined) => void;
+  /** Called when a load has lost its claim because this process did not renew it in time. */
+  readonly onClaimExpired: () => void;
+}
+
+/** A load of this process. The times are on the monotonic clock. */
+interface ClaimedLoad {
+  readonly claim: string;
+  renewAtMs: number;
+  /** The claim cannot expire before this. Infinite once it is known to be lost. */
+  lastsUntilMs: number;
 }
 
 interface Write {
@@ -69,8 +79,8 @@ export class Session {
   /** Takes the place of the namespace for durable keys. */
   readonly #durablePrefix: string;
   readonly #tags = new TagWatches();
-  /** This process's claims and their next renewal times, by Redis key. */
-  readonly #loading = new InFlightMap<string, { readonly claim: string; renewAtMs: number }>();
+  /** By Redis key. */
+  readonly #loading = new InFlightMap<string, ClaimedLoad>();
   /** This process's recent writes, by Redis key. */
   readonly #writes = new Map<string, Write>();
   /** The calls of `set` in flight, by key and in order. Removing one cancels its write. */
@@ -134,6 +144,7 @@ export class Session {
 
       const claim = `${CLAIM}${this.#uniqueId()}`;
       const claimMs = Math.ceil(this.#options.claimMs);
+      const lastsUntilMs = this.#options.clock.monotonic() + claimMs;
       this.#wrote(name, claim);
       // An existing entry has expired or has a deleted tag, but Redis has not removed it yet.
       const [isClaimed] = await Promise.all([
@@ -142,7 +153,7 @@ export class Session {
         this.#read(name),
       ]);
       if (isClaimed) {
-        this.#loading.set(name, { claim, renewAtMs: this.#renewalMs() });
+        this.#loading.set(name, { claim, renewAtMs: this.#renewalMs(), lastsUntilMs });
         return { type: 'load', claim, lease };
       }
     }
@@ -169,7 +180,7 @@ export class Session {
   ): Promise<boolean> {
     const { staleMs = 0, stamp } = options;
     const name = this.#nameOf(key);
-    this.#endLoad(claim, name);
+    const load = this.#endLoad(claim, name);
     const versions = stamp?.versions ?? [];
     const keepMs = Math.ceil(ttlMs + staleMs);
     // The loader may have raised the TTL since the tags were stamped.
@@ -177,7 +188,9 @@ export class Session {
     const expiresAtMs = this.redis.ownerOf(name).now() + ttlMs;
     const entry = encodeEntry(key, { expiresAtMs, versions, text });
     this.#wrote(name, entry);
-    return Number(await this.redis.eval(FILL, name, claim, entry, keepMs)) === 1;
+    const isFilled = Number(await this.redis.eval(FILL, name, claim, entry, keepMs)) === 1;
+    if (!isFilled && load !== undefined) this.#lostClaim(load);
+    return isFilled;
   }
 
   async release(key: string, claim: string): Promise<void> {
@@ -367,19 +380,36 @@ export class Session {
   }
 
   #renewClaims(): void {
-    const { clock, claimMs } = this.#options;
+    const { clock } = this.#options;
     for (const [name, load] of this.#loading) {
       if (this.#suffixOf(name) === undefined) this.#loading.delete(name);
       else if (clock.monotonic() >= load.renewAtMs) {
-        load.renewAtMs = this.#renewalMs();
         // A failure ends the session, or lets the claim expire.
-        this.redis.eval(RENEW, name, load.claim, Math.ceil(claimMs)).catch(() => {});
+        this.#renew(name, load).catch(() => {});
       }
     }
   }
 
-  #endLoad(claim: string, name: string): void {
-    if (this.#loading.get(name)?.claim === claim) this.#loading.delete(name);
+  async #renew(name: string, load: ClaimedLoad): Promise<void> {
+    const claimMs = Math.ceil(this.#options.claimMs);
+    const lastsUntilMs = this.#options.clock.monotonic() + claimMs;
+    load.renewAtMs = this.#renewalMs();
+    const isRenewed = Number(await this.redis.eval(RENEW, name, load.claim, claimMs)) === 1;
+    if (isRenewed) load.lastsUntilMs = lastsUntilMs;
+    else this.#lostClaim(load);
+  }
+
+  /** A claim that is gone before its time was revoked by a write or a deletion, which is no problem. */
+  #lostClaim(load: ClaimedLoad): void {
+    if (this.#options.clock.monotonic() >= load.lastsUntilMs) this.#options.onClaimExpired();
+    load.lastsUntilMs = Number.POSITIVE_INFINITY;
+  }
+
+  #endLoad(claim: string, name: string): ClaimedLoad | undefined {
+    const load = this.#loading.get(name);
+    if (load?.claim !== claim) return undefined;
+    this.#loading.delete(name);
+    return load;
   }
 
   #renewalMs(): number {

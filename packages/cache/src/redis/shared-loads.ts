@@ -12,6 +12,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { checkOptions, InFlightMap, offAbort, onAbort } from '@ds/internal';
 import { instant, Lease } from '../lease.ts';
 import { KEEP_FIELDS, type LoadContext, type Loader } from '../loader.ts';
+import { LoaderSlices } from '../loader-slices.ts';
 import { carriesAll, unionOf } from '../tags.ts';
 import type { EntryCodec, MemoryEntry } from './memory-entry.ts';
 import type { Stamp, Taken, Tier } from './tier.ts';
@@ -66,6 +67,7 @@ export class SharedLoads<V> {
   readonly #running = new InFlightMap<string, RunningLoad>();
   /** Wake-up callbacks for keys that another process is loading. */
   readonly #waiters = new Map<string, () => void>();
+  readonly #slices: LoaderSlices;
   loadsAlone = 0;
 
   constructor(tier: Tier, codec: EntryCodec<V>, clock: Clock, staleMs: number) {
@@ -73,6 +75,7 @@ export class SharedLoads<V> {
     this.#codec = codec;
     this.#clock = clock;
     this.#staleMs = staleMs;
+    this.#slices = new LoaderSlices(clock);
   }
 
   /** Whether the key has a load in flight whose lease has ended. */
@@ -221,15 +224,16 @@ export class SharedLoads<V> {
     let keepMs = ttlMs;
     const tags: string[] = [];
 
-    // The last caller may have cancelled while the store was answering.
-    context.signal.throwIfAborted();
-    const value = await load(key, {
-      ...context,
-      keep: (more) => {
-        const given = checkOptions('keep', more, KEEP_FIELDS);
-        keepMs = given.ttlMs ?? keepMs;
-        for (const tag of checkedTags(this.#tier, given)) tags.push(tag);
-      },
+    const keep: LoadContext<V>['keep'] = (more) => {
+      const given = checkOptions('keep', more, KEEP_FIELDS);
+      keepMs = given.ttlMs ?? keepMs;
+      for (const tag of checkedTags(this.#tier, given)) tags.push(tag);
+    };
+
+    const value = await this.#slices.run(() => {
+      // The last caller may have cancelled while the store was answering.
+      context.signal.throwIfAborted();
+      return load(key, { ...context, keep });
     });
     // An aborted loader may return partial data.
     context.signal.throwIfAborted();

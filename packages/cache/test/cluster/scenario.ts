@@ -144,6 +144,8 @@ export async function runCluster(
       maxTrackedKeys,
       maxEntries,
       loadTimeoutMs: 2_000,
+      // Pauses and partitions cause reports, which problems.test.ts checks.
+      onProblem() {},
       view: () => views.at(self),
     });
     const client = new Client({ world, oracle, counts, cache, environment });

@@ -12,12 +12,14 @@ export class SmallCluster {
   view: ClusterView = { epoch: 1, nodes: ['a', 'b', 'c'], ownerOf: () => ({ node: 'a' }) };
   /** Per-node overrides of the view. */
   readonly views: Map<string, ClusterView | undefined> = new Map();
+  readonly problems: string[] = [];
 
   constructor(options: Partial<ClusterCacheOptions<number>> = {}) {
     const open = ({ self, transport, clock, random }: NodeEnvironment): ClusterCache<number> => {
       const view = () => (this.views.has(self) ? this.views.get(self) : this.view);
       const times = { leaseMs: LEASE_MS, viewLagMs: VIEW_LAG_MS };
-      const ports = { transport, clock, random, view };
+      const onProblem = (problem: string): void => void this.problems.push(problem);
+      const ports = { transport, clock, random, view, onProblem };
       return new ClusterCache({ maxEntries: 100, ...ports, ...times, ...options });
     };
     for (const id of ['a', 'b', 'c']) this.world.addNode(id, open);

@@ -1,4 +1,4 @@
-/** A burst of commands delays the heartbeat's reply, which must not count as an outage. */
+/** A burst of commands or loads delays the heartbeat, which must cost no connection and no claim. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { Redis } from 'ioredis';
@@ -39,6 +39,11 @@ async function startNarrowLink(port: number): Promise<number> {
   return (proxy.address() as AddressInfo).port;
 }
 
+/** Blocks the event loop, as a loader that computes does. */
+function block(forMs: number): string {
+  return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, forMs);
+}
+
 const CLIENTS = {
   ioredis: (port: number) => new Redis(port, '127.0.0.1', { lazyConnect: true }),
   'node-redis': (port: number) => createClient({ socket: { host: '127.0.0.1', port } }),
@@ -66,5 +71,48 @@ describe.skipIf(!hasRedis).each(Object.entries(CLIENTS))('with %s', (_, clientOf
     const values = await Promise.all(KEYS.map((key) => reader.fetch(key, never)));
     expect(new Set(values)).toEqual(new Set([VALUE]));
     expect(problems).toEqual([]);
+  }, 60_000);
+
+  /** Opens a cache whose claims last for a second. */
+  async function openWithShortClaims() {
+    const server = await RedisServer.start();
+    onTestFinished(() => server.close());
+    const problems: string[] = [];
+    const onProblem = (problem: string) => void problems.push(problem);
+    const times = { claimMs: 1_000, maxStaleMs: 200, timeoutMs: 60_000 };
+    const tier = new RedisTier({
+      redis: clientOf(server.port),
+      prefix: 'burst',
+      onProblem,
+      ...times,
+    });
+    const cache = new TieredCache<string>({ maxEntries: KEYS.length, tier });
+    onTestFinished(() => cache.close());
+    return { cache, problems };
+  }
+
+  it('the loaders of a burst let the claims be renewed', async () => {
+    const { cache, problems } = await openWithShortClaims();
+    const keys = KEYS.slice(0, 150);
+    let hasTurned = false;
+    const render = (): string => {
+      setImmediate(() => (hasTurned = true));
+      block(10);
+      return `${hasTurned}`;
+    };
+    const values = await Promise.all(keys.map((key) => cache.fetch(key, render)));
+    expect(values.at(-1)).toBe('true');
+    // A stall of the machine may still cost claims, but never in silence.
+    const stored = await Promise.all(keys.map((key) => cache.getShared(key)));
+    if (problems.length === 0) expect(stored).toEqual(values);
+  }, 60_000);
+
+  it('a load that has outlasted its claim is reported, and one that was deleted is not', async () => {
+    const { cache, problems } = await openWithShortClaims();
+    await cache.fetch('deleted', () => cache.delete('deleted').then(() => VALUE));
+    expect(problems).toEqual([]);
+    await cache.fetch('slow', () => block(1_100));
+    expect(await cache.getShared('slow')).toBeUndefined();
+    expect(problems).toEqual([expect.stringContaining('too busy to renew their claims')]);
   }, 60_000);
 });

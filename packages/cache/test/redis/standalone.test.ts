@@ -42,6 +42,8 @@ describe.skipIf(!hasRedis).each(LIBRARIES)('one server with %s', { timeout: 60_0
   it('reports a full server, and still reads, deletes and clears', async () => {
     const [one, other] = [open({ maxStaleMs: 1_000 }), open()];
     for (const key of ['a', 'b']) await other.set(key, 'old');
+    // A tier connects at its first call.
+    await one.getShared('absent');
     await admin('CONFIG', 'SET', 'maxmemory-policy', 'noeviction', 'maxmemory', 1);
     await eventually(() => expect(one.status().problem?.message).toContain('OOM'));
     await expect(one.set('a', 'new')).rejects.toMatchObject(AWAY);

@@ -110,7 +110,7 @@ it.each([
 ])('with %j, the handler of Next.js has values weighed in bytes', async (options, weight) => {
   const cache = new TieredCache<unknown>({
     maxEntries: 9,
-    tier,
+    tier: { ...tier },
     clock: new ManualClock(),
     ...options,
   });

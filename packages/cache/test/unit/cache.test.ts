@@ -234,14 +234,17 @@ describe('an entry', () => {
     expect([cache.size, thrown]).toEqual([0, ['a', 'a', 'b']]);
   });
 
-  it('expires by elapsed time even if the wall clock jumps', () => {
-    const { cache, clock } = create({ ttlMs: 100 });
+  it('ages while the host is suspended, and gains nothing if the wall clock is set back', () => {
+    const { cache, clock } = create({ ttlMs: 10_100 });
     cache.set('a', 1);
     clock.advance(50);
-    for (const wallMs of [1e12, 0]) {
-      clock.setWall(wallMs);
+    for (const [stepMs, remainingMs] of [
+      [10_000, 49],
+      [-5_000, 48],
+    ] as const) {
+      clock.setWall(clock.now() + stepMs);
       clock.advance(1);
-      expect([cache.get('a'), cache.remainingMs('a')]).toEqual([1, wallMs === 0 ? 48 : 49]);
+      expect([cache.get('a'), cache.remainingMs('a')]).toEqual([1, remainingMs]);
     }
     clock.advance(48);
     expect(cache.has('a')).toBe(false);

@@ -189,7 +189,7 @@ describe('a server, given the data of its own build,', () => {
   });
 });
 
-it('a server ignores data older than the recorded start of its build', async () => {
+it('a server ignores data that may be older than its build', async () => {
   const builtAt = (atMs: number): Files => ({ [START]: `${atMs}` });
   vi.useFakeTimers({ toFake: ['Date'], now: 2_000 });
   onTestFinished(() => void vi.useRealTimers());
@@ -200,7 +200,10 @@ it('a server ignores data older than the recorded start of its build', async () 
   vi.setSystemTime(4_000);
   expect(await startServer(cache, builtAt(1_500)).get('menu', data)).not.toBeNull();
   expect(await startServer(cache, builtAt(3_000)).get('menu', data)).toBeNull();
-  const undated = startServer(cache, { [START]: undefined }, { '/../BUILD_ID': 3_000 });
+  // Without a recorded start, a file's time proves nothing: an image may date all files at 0.
+  const undated = startServer(cache, { [START]: undefined }, { '/../BUILD_ID': 0 });
+  expect(await undated.get('menu', data)).toBeNull();
+  await undated.set('menu', data);
   expect(await undated.get('menu', data)).not.toBeNull();
 
   const builtOnFastClock = startServer(cache, builtAt(9_000));
