@@ -141,8 +141,8 @@ function draw({ queues, groups, streamJobs }, jobs) {
     each.cron ? each.cron + ' (' + each.timeZone + ')' : 'every ' + number(each.everyMs) + ' ms',
     time(each.nextAtMs),
   ]));
-  const isTyping = document.activeElement === searchBox;
-  byId('main').replaceChildren(
+  redraw(
+    byId('main'),
     section('queues', 'Queues', ['Queue', 'Waiting', 'Delayed', 'Leased', 'Dead', 'Completed', ''],
       queues.map(queueRow), 'No queues.'),
     ...(jobs ? [jobsSection(jobs)] : []),
@@ -154,7 +154,6 @@ function draw({ queues, groups, streamJobs }, jobs) {
       streamJobs.map((job) => [job.name, ...[job.lag, job.dropped, job.deadLetters].map(number)]),
       'No stream jobs.'),
   );
-  if (isTyping) searchBox.focus({ preventScroll: true });
 }
 
 async function refresh() {

@@ -56,6 +56,17 @@ function el(tag, properties, ...children) {
   return element;
 }
 
+/** Replaces the children. The focus moves to the new button with the same name or text, if only one has it. */
+function redraw(parent, ...children) {
+  const focused = parent.contains(document.activeElement) ? document.activeElement : undefined;
+  const labelOf = (control) => control.name || control.textContent;
+  const alike = () => [...parent.querySelectorAll('button')].filter((each) => labelOf(each) === labelOf(focused));
+  const wasUnique = focused !== undefined && alike().length === 1;
+  parent.replaceChildren(...children);
+  const successors = focused?.isConnected ? [focused] : wasUnique ? alike() : [];
+  if (successors.length === 1) successors[0].focus({ preventScroll: true });
+}
+
 async function post(body) {
   const token = sessionStorage.getItem(tokenKey) ?? '';
   const headers = { 'content-type': 'application/json', authorization: 'Bearer ' + token };
@@ -79,6 +90,8 @@ const POLLING = `
 byId('login').onsubmit = (event) => {
   event.preventDefault();
   sessionStorage.setItem(tokenKey, byId('token').value.trim());
+  // Polling resumes, in case the server is down just now. A refusal shows the form again.
+  byId('login').hidden = true;
   refresh();
 };
 for (;;) {
@@ -121,8 +134,8 @@ interface PageParts {
   readonly style: string;
   readonly body: string;
   /**
-   * Must define `refresh`, which is called every two seconds, and can use `byId`, `el`, `time` and
-   * `post`. A page without a script has no sign-in form, and reloads every five seconds.
+   * Must define `refresh`, which is called every two seconds, and can use `byId`, `el`, `redraw`,
+   * `time` and `post`. A page without a script has no sign-in form, and reloads every five seconds.
    */
   readonly script?: string;
 }

@@ -448,6 +448,51 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await expect.poll(() => problem.textContent(), PATIENTLY).toBe('');
   });
 
+  it('completes a sign-in that meets a restart of the server', async () => {
+    const page = await browser.newPage();
+    await page.goto(url);
+    await page.getByLabel('Token').fill(token);
+    await page.route('**/*', (route) => route.abort());
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.locator('#problem').getByText('keeps trying').waitFor();
+    await page.unroute('**/*');
+    await page.getByRole('button', { name: /^parked \d/ }).waitFor();
+  });
+
+  it('shows no former rows during a search, and no former refusal after a success', async () => {
+    await park('mended');
+    const page = await visit('id=mended');
+    const answers = ['no JSON', '1'];
+    page.on('dialog', (dialog) => void dialog.accept(answers.shift()));
+    await page.getByRole('button', { name: 'Mark as done' }).click();
+    await page.locator('#refusal').waitFor();
+    await page.getByRole('button', { name: 'Mark as done' }).click();
+    await page.locator('#state').getByText('completed').waitFor();
+    expect(await page.locator('#refusal').isVisible()).toBe(false);
+
+    await page.locator('#sagas b').first().waitFor();
+    await page.route('**/*', () => {});
+    await page.getByLabel('Filter by id prefix').fill('men');
+    await page.getByText('Searching…').waitFor();
+    expect(await rowsOf(page)).toEqual([]);
+  });
+
+  it("keeps the keyboard's focus over a refresh, and its page over a reload", async () => {
+    await Promise.all(Array.from({ length: 30 }, (_, i) => park(`kept-${110 + i}`)));
+    const page = await visit('prefix=kept-');
+    await page.getByRole('button', { name: 'Next' }).click();
+    await page.getByText('Page 2').waitFor();
+    const ids = await page.locator('#sagas b').allTextContents();
+    await page.reload();
+    await page.getByText('Page 2').waitFor();
+    expect(await page.locator('#sagas b').allTextContents()).toEqual(ids);
+
+    await page.getByRole('button', { name: ids[0]! }).focus();
+    await sagas.abandon(ids[1]!);
+    await page.getByRole('button', { name: ids[1]! }).waitFor({ state: 'detached' });
+    expect(await page.locator(':focus b').allTextContents()).toEqual([ids[0]]);
+  });
+
   it('counts, pages and searches, and never shows the buttons of another saga', async () => {
     await Promise.all(Array.from({ length: 60 }, (_, i) => park(`bulk-${100 + i}`)));
     const { length } = await sagas.list({ state: 'parked' });

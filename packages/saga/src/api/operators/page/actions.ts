@@ -37,6 +37,7 @@ async function perform(id, action) {
   const { label, request, question } = OPERATOR_ACTIONS[name];
   const answer = question ? prompt(label + ': ' + id + '\\n' + question) : '';
   if (answer === null) return;
+  byId('refusal').hidden = true;
   const refuse = (why) => {
     byId('refusal').firstElementChild.textContent = '“' + label + '” on ' + id + ' ' + why;
     byId('refusal').hidden = false;

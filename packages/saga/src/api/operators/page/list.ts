@@ -133,7 +133,7 @@ function drawStates() {
       };
       const { count, more } = shown[state] ?? {};
       const number = count === undefined ? '' : count.toLocaleString('en') + (more ? '+' : '');
-      const button = el('button', { onclick }, state + ' ', el('b', { textContent: number }));
+      const button = el('button', { name: state, onclick }, state + ' ', el('b', { textContent: number }));
       button.ariaPressed = state === view.state && !isSearching;
       return button;
     }),
@@ -146,7 +146,7 @@ function drawRows(entries) {
   draw('sagas', [rows, view.id], () =>
     rows.map(({ id, state, summary, priority, progress, reason }) => {
       const lines = [line('summary', summary), line('priority', priority), line('progress', progress), line('reason', reason)];
-      const button = el('button', { onclick: () => choose(id) }, el('b', { textContent: id }), badge(state), ...lines);
+      const button = el('button', { name: id, onclick: () => choose(id) }, el('b', { textContent: id }), badge(state), ...lines);
       if (id === view.id) button.ariaCurrent = 'true';
       return el('li', {}, button);
     }),
@@ -162,6 +162,11 @@ function drawRows(entries) {
 function turnTo(pages) {
   cursors = pages;
   nextCursor = undefined;
+  changeView({});
+  // The former rows would pass for the answer.
+  draw('sagas', 'searching', () => []);
+  byId('none').hidden = false;
+  byId('none').textContent = 'Searching…';
   refresh();
 }
 
@@ -171,11 +176,5 @@ for (const name of INPUTS) {
     turnTo([undefined]);
   };
 }
-// A position belongs to one view, and Back can lead to another.
-addEventListener('popstate', () => {
-  const query = new URLSearchParams(location.search);
-  const isSame = (name) => view[name] === (query.get(name) ?? DEFAULT_VIEW[name]);
-  if (!['state', ...INPUTS].every(isSame)) cursors = [undefined];
-});
 byId('previous').onclick = () => turnTo(cursors.slice(0, Math.max(1, cursors.length - 1)));
 byId('next').onclick = () => nextCursor && turnTo([...cursors, nextCursor]);`;

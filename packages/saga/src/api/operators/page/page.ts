@@ -2,8 +2,8 @@
  * The operator page. Saga data is always inserted as text, never as HTML.
  *
  * Its script is one module, put together from the files of this folder. The address holds the view:
- * the state, the filters, the search and the chosen saga. `refresh` draws that view, every two
- * seconds and after each click.
+ * the state, the filters, the search and the chosen saga. The history's entry holds the list's page.
+ * `refresh` draws that view, every two seconds and after each click.
  */
 import { pageOf } from '@ds/internal/operator-pages';
 import { ACTIONS } from './actions.ts';
@@ -48,6 +48,7 @@ function readAddress() {
   const query = new URLSearchParams(location.search);
   for (const [name, value] of Object.entries(DEFAULT_VIEW)) view[name] = query.get(name) ?? value;
   for (const name of INPUTS) byId(name).value = view[name];
+  cursors = history.state?.cursors ?? [undefined];
 }
 
 /** Choosing a saga is a step in the browser's history, so that Back returns to the list. */
@@ -59,7 +60,7 @@ function changeView(changes) {
     if (value === DEFAULT_VIEW[name]) url.searchParams.delete(name);
     else url.searchParams.set(name, value);
   }
-  history[isStep ? 'pushState' : 'replaceState'](null, '', url);
+  history[isStep ? 'pushState' : 'replaceState']({ cursors }, '', url);
 }
 
 const drawn = {};
@@ -68,7 +69,7 @@ function draw(id, from, children) {
   const text = JSON.stringify(from);
   if (drawn[id] === text) return;
   drawn[id] = text;
-  byId(id).replaceChildren(...children().filter(Boolean));
+  redraw(byId(id), ...children().filter(Boolean));
 }
 
 // A result is sent as it was typed, because parsing it here could round its numbers.
@@ -101,7 +102,7 @@ async function refresh() {
 const START = `
 addEventListener('popstate', () => {
   readAddress();
-  refresh();
+  turnTo(cursors);
 });
 readAddress();`;
 
