@@ -103,6 +103,11 @@ export class Stage {
     this.notes.push({ atMs: Math.ceil(this.world.now), kind, node, text, tone });
   }
 
+  /** Notes an alert of a library, whose text does not say which node it concerns. */
+  alert(node: string, problem: string): void {
+    this.note('protocol', node, `${node} reports: ${problem}`, 'warn');
+  }
+
   /** Checks that the nodes are in the same state now. */
   convergence(ids: readonly string[], stateOf: (id: string) => string | undefined): Check {
     const atMs = this.world.now;

@@ -156,6 +156,41 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(replay.result<Result>().runs).toMatchObject([{ traceHash: await hashOf(page) }]);
   }, 600_000);
 
+  it('names the node whose disk is full', async () => {
+    const page = await open('#scenario=raft&faults=2000.disk.a.full&at=9000');
+    await page
+      .locator('.log')
+      .getByText(/a reports: .*disk/)
+      .first()
+      .waitFor();
+  }, 600_000);
+
+  it('takes a double click on Crash as one press', async () => {
+    const page = await open('#scenario=raft&faults=&at=2000');
+    await hashOf(page);
+    await page.getByRole('button', { name: 'Crash', exact: true }).dblclick({ delay: 200 });
+    await page.getByLabel('Cut link to c').click();
+    await page.waitForURL(/faults=2000.crash.a,2000.cut.a.c&/);
+  }, 600_000);
+
+  it('covers no name with a badge, and no button with a message, on a phone', async () => {
+    const page = await open('#scenario=raft&faults=0.clock.a.slow,1.disk.a.slow&at=500', 360, 640);
+    const request = page.getByRole('button', { name: /^Read "/ }).last();
+    while (!(await request.isVisible())) await page.getByLabel('Step forward').click();
+    await request.dispatchEvent('click');
+    await page.locator('.inspector').waitFor();
+    const overlaps = await page.evaluate(() => {
+      const boxesOf = (selector: string) =>
+        Array.from(document.querySelectorAll(selector), (each) => each.getBoundingClientRect());
+      return boxesOf('.badge, .inspector').filter((a) =>
+        boxesOf('.node .name, .fault-bar button, .controls button').some(
+          (b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom,
+        ),
+      ).length;
+    });
+    expect([await page.locator('.badge').count(), overlaps]).toEqual([2, 0]);
+  }, 600_000);
+
   it('follows a link although the former scenario updates the address just then', async () => {
     const page = await open('#scenario=raft&at=2000');
     await page.getByRole('link', { name: 'CRDT' }).evaluate((link: HTMLElement) => {

@@ -45,8 +45,7 @@ export const parallelCommit: Scenario = (stage) => {
     if (!told.has(`${id} ${note[2]}`)) stage.note(...note);
     told.add(`${id} ${note[2]}`);
   };
-  const warnOf = (node: string) => (problem: string) =>
-    stage.note('protocol', node, problem, 'warn');
+  const warnOf = (node: string) => (problem: string) => stage.alert(node, problem);
 
   function onInquiry(shard: string, id: string, answer: string): void {
     if (answer === 'prepared') {

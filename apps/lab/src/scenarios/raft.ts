@@ -69,7 +69,7 @@ function raftGroup(stage: Stage, intervalMs: number, mutate: Mutation): Setup {
     nodes,
     async (environment) => {
       const { self } = environment;
-      const warn = (problem: string): void => stage.note('protocol', self, problem, 'warn');
+      const warn = (problem: string): void => stage.alert(self, problem);
       const member = await openMember(environment, nodes, mutate, warn);
       member.node.onChange(({ role, term }) => {
         if (role === 'leader') leaders.set(term, (leaders.get(term) ?? new Set()).add(self));

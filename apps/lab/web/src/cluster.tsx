@@ -2,6 +2,7 @@
 import type { ScenarioInfo } from '../../src/catalog.ts';
 import { type Action, CLOCKS, type Conditions, linkName } from '../../src/faults.ts';
 import type { Countdown, Message, NodeView, Recording } from '../../src/recording.ts';
+import { onSingleClick } from './single-click.ts';
 import { useSize } from './size.ts';
 
 type Point = readonly [x: number, y: number];
@@ -79,7 +80,7 @@ export function Cluster(props: Props) {
         {links.map(({ node, peer }) => {
           const [[x1, y1], [x2, y2]] = [placeOf(node), placeOf(peer)];
           const isCut = conditions.cut.has(linkName(node, peer));
-          const toggle = (): void => inject({ kind: isCut ? 'heal' : 'cut', node, peer });
+          const toggle = onSingleClick(() => inject({ kind: isCut ? 'heal' : 'cut', node, peer }));
           return (
             // biome-ignore lint/a11y/noStaticElementInteractions: the fault bar has the same buttons
             <g key={linkName(node, peer)} class={isCut ? 'link cut' : 'link'} onClick={toggle}>

@@ -11,6 +11,7 @@ import {
 } from '../../src/faults.ts';
 import { type Call, MAX_SEED, type Plan } from '../../src/link.ts';
 import { seconds } from './playback.ts';
+import { onSingleClick } from './single-click.ts';
 
 interface BarProps {
   readonly info: ScenarioInfo;
@@ -52,14 +53,16 @@ export function FaultBar(props: BarProps) {
         <button
           type="button"
           class={isCrashed ? 'good' : 'bad'}
-          onClick={() => inject({ kind: isCrashed ? 'restart' : 'crash', node })}
+          onClick={onSingleClick(() => inject({ kind: isCrashed ? 'restart' : 'crash', node }))}
         >
           {isCrashed ? 'Restart' : 'Crash'}
         </button>
         <button
           type="button"
           class={isIsolated ? 'good' : 'bad'}
-          onClick={() => inject({ kind: isIsolated ? 'reconnect' : 'isolate', node })}
+          onClick={onSingleClick(() =>
+            inject({ kind: isIsolated ? 'reconnect' : 'isolate', node }),
+          )}
         >
           {isIsolated ? 'Reconnect' : 'Cut off'}
         </button>
@@ -82,7 +85,9 @@ export function FaultBar(props: BarProps) {
               type="button"
               aria-label={`Cut link to ${peer}`}
               aria-pressed={isCut(peer)}
-              onClick={() => inject({ kind: isCut(peer) ? 'heal' : 'cut', node, peer })}
+              onClick={onSingleClick(() =>
+                inject({ kind: isCut(peer) ? 'heal' : 'cut', node, peer }),
+              )}
             >
               {peer}
             </button>

@@ -1,10 +1,13 @@
 /** The contents of the message that the visitor has clicked. */
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { Message } from '../../src/recording.ts';
 import { seconds } from './playback.ts';
 
 export function Inspector({ message, close }: { message: Message; close(): void }) {
   const { text, tone, from, to, sentMs, dueMs, isLost, meaning, fields } = message;
+  const card = useRef<HTMLElement>(null);
+  // On a narrow screen, the card is below the controls.
+  useEffect(() => void card.current?.scrollIntoView({ block: 'nearest' }), [message]);
   useEffect(() => {
     const onKey = ({ key }: KeyboardEvent): void => {
       if (key === 'Escape') close();
@@ -13,7 +16,7 @@ export function Inspector({ message, close }: { message: Message; close(): void 
     return () => removeEventListener('keydown', onKey);
   });
   return (
-    <section class={`card inspector ${tone}`} aria-label="Message" aria-live="polite">
+    <section ref={card} class={`card inspector ${tone}`} aria-label="Message" aria-live="polite">
       <button
         type="button"
         class="close"
