@@ -46,7 +46,10 @@ it.skipIf(!executablePath)(
       .getByTitle('Kill money')
       .getByText(/killed [1-9]/)
       .waitFor();
-    await page.getByText('The total is unchanged').waitFor();
+    const money = await page.getByText('The total is unchanged').textContent();
+    // The customers place about eight orders a second, for about 12 € each.
+    const euros = Number(/Customers have ([\d,]+)/.exec(money!)![1]!.replaceAll(',', ''));
+    expect(euros / (8 * 12 * 3_600), 'the hours that their money lasts').toBeGreaterThan(24);
 
     const operator = await browser.newPage();
     operator.on('pageerror', ({ message }) => complaints.push(message));

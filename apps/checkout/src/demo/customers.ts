@@ -7,7 +7,7 @@ const CUSTOMERS = 40;
 const PER_DAY = 60;
 const DAY_MS = 86_400_000;
 
-/** Opening balances, sized so that some orders fail for lack of stock or funds. */
+/** Opening balances, sized so that only the last few of the orders fail for lack of stock or funds. */
 export function openings(
   orders: number,
 ): Readonly<Record<'goods' | 'money' | 'parcels', Record<string, number>>> {

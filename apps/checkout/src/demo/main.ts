@@ -43,7 +43,7 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   const plan = headless
     ? { orders: options.orders ?? DEFAULT_ORDERS, openMs, pauseMs: 0, killEveryMs: 2_000 }
     : { orders: options.orders ?? 1_000_000, pauseMs: 2_000, killEveryMs: 6_000 };
-  const shop = new Shop(headless ? plan.orders : Math.min(plan.orders, 5_000), otlp);
+  const shop = new Shop(plan.orders, otlp);
   void interrupted.then(() => {
     say('\nClosing the shop: no new orders. Waiting for orders in progress.');
   });
