@@ -2,6 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { onTestFinished, vi } from 'vitest';
 import * as browser from '../../src/browser.ts';
 import { Document, text } from '../../src/document.ts';
 import * as rooms from '../../src/rooms.ts';
@@ -73,6 +74,17 @@ sweepValidation(rooms, {
 
 sweepValidation(browser, {
   CrdtError: 'constructed only by this package',
+  UnsentDocuments: {
+    args: () => {
+      // Node has Web Locks, but the rest is missing or warns.
+      vi.stubGlobal('addEventListener', () => {});
+      vi.stubGlobal('localStorage', { setItem() {}, removeItem() {} });
+      onTestFinished(() => void vi.unstubAllGlobals());
+      return [{ name: 'a', open: async () => {}, onProblem: () => {} }];
+    },
+    methods: { close: none },
+    close: (unsent: browser.UnsentDocuments) => unsent.close(),
+  },
   openDocument: {
     args: () => {
       const storage = async () => new SharedStorage().tab();
