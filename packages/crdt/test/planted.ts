@@ -16,6 +16,7 @@ import { documentKind } from './document/document-kind.ts';
 import { documentBugs } from './document/planted-bugs.ts';
 import { reducerBugs } from './generated/reducer-bugs.ts';
 import { otBugs } from './ot/planted-bugs.ts';
+import { saveBugs } from './save/planted-bugs.ts';
 import { journalRoomBugs } from './simulation/journal-room-bugs.ts';
 import { runRooms } from './simulation/rooms.ts';
 import {
@@ -388,6 +389,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   ...documentBugs,
   ...reducerBugs,
+  ...saveBugs,
   ...[...otBugs, ...journalRoomBugs].map((bug) => ({ ...bug, kind: textKind })),
   {
     name: 'a room acknowledges a change before it is durable',

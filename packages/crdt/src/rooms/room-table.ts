@@ -2,7 +2,7 @@
  * What a server holds in memory for each room, and when it lets go of it.
  *
  * A loaded room without members lingers for `lingerMs`, and is then unloaded, unless it has unsaved
- * changes or the application is using it.
+ * changes, is building a checkpoint, or the application is using it.
  *
  * Invariant: a room has a record only while a field of it is in use, so memory does not grow with the
  * number of rooms that were ever opened.
@@ -138,7 +138,7 @@ export class RoomTable<Log extends RoomLog = RoomLog> {
 
   #unloadIfIdle(room: HostedRoom<Log>, record: RoomRecord<Log>): void {
     this.stopLingering(room.name);
-    if (!room.isSaved || record.isPinned) {
+    if (!room.isSaved || room.isBuildingCheckpoint || record.isPinned) {
       this.lingerIfEmpty(room);
       return;
     }

@@ -4,15 +4,13 @@
  *
  * Cost: a replica is built once. Later reads apply only the events that have arrived since.
  */
-import { Document, partsOf } from '../document/api/document.ts';
+import { type Document, partsOf } from '../document/api/document.ts';
 import type { DocumentSchema } from '../document/api/options.ts';
 import { updateFor } from '../document/changes/update.ts';
 import type { ValueOf } from '../document/fields/schema.ts';
-import { pruning } from '../document/snapshots/prune.ts';
 import { exceeds, type VersionVector } from '../sync/version-vector.ts';
-import { SERVER } from './document-identity.ts';
 import type { RoomLog } from './room-log.ts';
-import { prunedVersion, replicaOf } from './server-document.ts';
+import { prunedVersion, replicaBefore, replicaOf } from './server-document.ts';
 
 /** The part of a room that was durable at some moment. */
 export interface DurableVersion {
@@ -73,8 +71,7 @@ export class RoomViews {
       if (this.#latest?.schema === schema && !exceeds(source.version(prefix), version)) {
         return this.latest(schema).value;
       }
-      const document = new Document({ replica: SERVER, schema, pruning });
-      this.#saved = { schema, document, prefix: 0 };
+      this.#saved = { schema, ...replicaBefore(source, version, schema) };
     }
 
     const view = this.#saved;

@@ -11,6 +11,7 @@ import { RoomTable } from './room-table.ts';
 import type { RoomEdit } from './room-views.ts';
 import type { ServerDocument } from './server-document.ts';
 import { deletionOf, type RoomStore, StoreLog } from './store-log.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 export class StoreBackend implements RoomBackend {
   readonly rooms: RoomTable;
@@ -24,6 +25,7 @@ export class StoreBackend implements RoomBackend {
     this.rooms = new RoomTable(context.settings, { expired: (room) => void room.close() });
     this.#host = {
       ...context.settings,
+      slicer: new TimeSlicer(context.settings.clock),
       warn: undecodableWarning(context.settings.onProblem),
       send: (to, message) => context.clients().send(to, message),
       changed: (name) => void this.#reportChange(name),

@@ -65,3 +65,10 @@ export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator
 );
 /** Validates a number of changes. */
 export const changeCount: Validator<number> = /* @__PURE__ */ integer(0);
+
+/** Returns the number of events in a version. */
+export function totalOf(counts: VersionVector): number {
+  let total = 0;
+  for (const count of counts.values()) total += count;
+  return total;
+}

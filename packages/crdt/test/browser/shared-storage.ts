@@ -3,6 +3,7 @@ import type { Addition, TabStorage } from '../../src/browser.ts';
 
 export class SharedStorage {
   updates: { readonly number: number; readonly update: Uint8Array }[] = [];
+  image: Uint8Array | undefined;
   readonly left: Map<string, Uint8Array> = new Map();
   readonly #told: Set<() => void> = new Set();
   #next = 1;
@@ -28,6 +29,11 @@ export class SharedStorage {
         const last = news.at(-1)?.number ?? after;
         return this.#add(take(news.map(({ update }) => update)), last);
       },
+      readImage: async () => this.image?.slice(),
+      writeImage: async (bytes) => {
+        if (this.failure) throw this.failure;
+        this.image = bytes.slice();
+      },
       tellOthers: () => {
         for (const other of this.#told) if (other !== tellMe) other();
       },
@@ -41,6 +47,7 @@ export class SharedStorage {
       left: () => new Map(this.left),
       delete: async () => {
         this.updates = [];
+        this.image = undefined;
         this.left.clear();
       },
       close: end,
@@ -51,7 +58,10 @@ export class SharedStorage {
 
   #add({ update, isWhole }: Addition, last: number): number {
     if (update.length === 0) return last;
-    if (isWhole) this.updates = [];
+    if (isWhole) {
+      this.updates = [];
+      this.image = undefined;
+    }
     this.updates.push({ number: this.#next, update: update.slice() });
     this.#next += 1;
     return this.#next - 1;

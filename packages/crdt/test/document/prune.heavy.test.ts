@@ -7,7 +7,7 @@ import {
   type TextEdit,
   textFieldAt,
 } from '../../src/document/bindings/text-binding.ts';
-import { runToCompletion } from '../../src/document/snapshots/cooperative-scheduling.ts';
+import { runToCompletion } from '../../src/document/history/cooperative-scheduling.ts';
 import { prune } from '../../src/document/snapshots/prune.ts';
 import {
   anchorAt,

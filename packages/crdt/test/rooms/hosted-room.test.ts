@@ -6,6 +6,7 @@ import { Document } from '../../src/document.ts';
 import { documentIdOf } from '../../src/rooms/document-identity.ts';
 import { HostedRoom, type RoomHost } from '../../src/rooms/hosted-room.ts';
 import { StoreLog } from '../../src/rooms/store-log.ts';
+import { TimeSlicer } from '../../src/rooms/time-slicer.ts';
 import { schema } from './test-server.ts';
 
 const NO_ORIGIN = { origin: new Uint8Array(0) };
@@ -22,6 +23,8 @@ function writingRoom() {
     pacer: undefined,
     exchangeMs: 10_000,
     maxDocumentBytes: 2 ** 20,
+    slicer: new TimeSlicer(clock),
+    onFailure: (error) => expect.fail(String(error)),
     warn() {},
     publish() {},
     changed() {},

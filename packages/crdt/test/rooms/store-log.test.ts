@@ -1,5 +1,6 @@
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
+import { runToCompletion } from '../../src/document/history/cooperative-scheduling.ts';
 import { Document } from '../../src/document.ts';
 import { begin } from '../../src/rooms/server-document.ts';
 import { deletionOf, roomNamesIn, StoreLog } from '../../src/rooms/store-log.ts';
@@ -14,6 +15,14 @@ function setUp() {
   /** The last byte of each key's prefix: 0 for the checkpoint, 1 for an update, 2 for the watermark. */
   const parts = () => [...store.range({})].map(({ key }) => key['rooms/a'.length + 1]);
   return { store, open, client, edit, parts };
+}
+
+/** Saves as a room does: if the log has become long, a checkpoint is built and written afterwards. */
+async function saveAndCompact(log: StoreLog): Promise<void> {
+  await log.save();
+  if (!log.needsCheckpoint) return;
+  runToCompletion(log.renewCheckpoint());
+  await log.save();
 }
 
 it('saves durably, and overwrites no update after a restart', async () => {
@@ -51,7 +60,7 @@ it('replaces a log that outgrows its checkpoint, also across restarts', async ()
     for (const letter of 'xy') {
       if (restarts) log = open();
       edit(log, letter.repeat(9_000));
-      await log.save();
+      await saveAndCompact(log);
     }
     expect(parts()).toEqual([0]);
   }
@@ -73,7 +82,7 @@ it('replaces a log of a thousand updates', async () => {
   const log = open();
   for (const keys of [999, 1]) {
     edit(log);
-    await log.save();
+    await saveAndCompact(log);
     expect(parts()).toHaveLength(keys);
   }
 });

@@ -23,20 +23,20 @@ describe('size', () => {
     expect(bytesOf(`${name}, encode, decode`)).toBeLessThanOrEqual(4.2 * 1024);
   });
 
-  it('Text with undo and presence is at most 21.1 kB', () => {
+  it('Text with undo and presence is at most 21.6 kB', () => {
     const bytes = bytesOf('Text, Undo, Presence, anchorAt, positionOf');
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(21.1 * 1024);
+    expect(bytes).toBeLessThanOrEqual(21.6 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 37.6 kB', () => {
+  it('a Document with all kinds of fields is at most 46.6 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(37.6 * 1024);
+    expect(bytes).toBeLessThanOrEqual(46.6 * 1024);
   });
 
-  it('a Document with its room and the storage of a browser is at most 38.1 kB', () => {
+  it('a Document with its room and the storage of a browser is at most 48.2 kB', () => {
     const program = [
       `export { Document } from './src/document.ts';`,
       `export { joinRoom } from './src/rooms.ts';`,
@@ -45,6 +45,6 @@ describe('size', () => {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const bytes = gzipSync(code, { level: 9 }).length;
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(38.1 * 1024);
+    expect(bytes).toBeLessThanOrEqual(48.2 * 1024);
   });
 });

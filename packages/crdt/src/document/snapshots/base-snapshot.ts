@@ -14,6 +14,7 @@ import { countWhile } from '@ds/internal';
 import { ByteWriter } from '../../encoding/bytes.ts';
 import { writeString } from '../../encoding/keys.ts';
 import { malformed } from '../../errors.ts';
+import { totalOf } from '../../sync/version-vector.ts';
 import { BEGINNING, EventGraph } from '../../text/event-graph.ts';
 import type { CharacterRun, VersionVector } from '../../text/update.ts';
 import type { Commits } from '../history/commits.ts';
@@ -118,12 +119,6 @@ export class SnapshotEventGraph extends EventGraph {
   #runAt(event: number): CharacterRun & { readonly start: number } {
     return this.#run(countWhile(this.#runs, ({ start }) => start <= event) - 1);
   }
-}
-
-export function totalOf(counts: VersionVector): number {
-  let total = 0;
-  for (const count of counts.values()) total += count;
-  return total;
 }
 
 /** A run of adjacent elements in a list or text. */

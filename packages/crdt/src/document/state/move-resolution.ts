@@ -10,6 +10,8 @@
  * arrives late repeats this for each later move of an item with children.
  * Source: M. Kleppmann et al., "A highly-available move operation for replicated trees", 2021.
  */
+import { checkSave, malformed } from '../../errors.ts';
+import { type Cooperative, runYielding } from '../history/cooperative-scheduling.ts';
 import { all, type Item, type Placement, type Revertible } from './contents.ts';
 
 export class MoveResolver {
@@ -26,18 +28,51 @@ export class MoveResolver {
    * winning placement may have changed.
    */
   settle(place: Placement): Iterable<Item> {
+    return this.electWinners(
+      place,
+      this.affectedBy(place).filter((move) => this.recheck(move)),
+    );
+  }
+
+  /** The first step of {@link settle}. Returns the moves to check again, in the total order. */
+  affectedBy(place: Placement): Placement[] {
     const moves = this.#moves;
     let at = moves.length;
     while (at > 0 && !this.#isBefore(moves[at - 1] as Placement, place)) at -= 1;
     if (place.list.item.container && moves[at] !== place) moves.splice(at, 0, place);
-    const changed = new Set([place.item]);
-    for (const move of moves.slice(at)) {
-      if (move.skipped === this.#createsCycle(move)) continue;
-      move.skipped = !move.skipped;
-      changed.add(move.item);
+    return moves.slice(at);
+  }
+
+  /** The second step, for each of those moves. Decides if it is skipped, and returns if that changed. */
+  recheck(move: Placement): boolean {
+    const wasSkipped = move.skipped;
+    move.skipped = this.#createsCycle(move);
+    return move.skipped !== wasSkipped;
+  }
+
+  /** The last step. Returns the items of `place` and of the `changed` moves. */
+  electWinners(place: Placement, changed: readonly Placement[]): Iterable<Item> {
+    const items = new Set([place.item]);
+    for (const { item } of changed) items.add(item);
+    for (const item of items) item.winner = this.#winner(item);
+    return items;
+  }
+
+  /**
+   * Resolves the moves that came with a save. In the total order, none of them arrives late.
+   * @param baseEvents the moves before this event are from a base snapshot, which has no skipped ones
+   */
+  *restore(moves: Placement[], baseEvents: number): Cooperative<void> {
+    const fromBase = moves.filter(({ event }) => event < baseEvents);
+    for (const move of fromBase) {
+      checkSave(move.isActive);
+      move.item.winner = move;
     }
-    for (const item of changed) item.winner = this.#winner(item);
-    return changed;
+    yield* checkNesting(fromBase.map(({ item }) => item));
+
+    const later = moves.slice(fromBase.length).sort((a, b) => (this.#isBefore(a, b) ? -1 : 1));
+    yield* runYielding(later, (move) => void this.settle(move));
+    for (const { item } of moves) item.settle();
   }
 
   /**
@@ -63,4 +98,17 @@ export class MoveResolver {
     // The creating placement always ranks first, even if a malicious author ordered it otherwise.
     return moved ?? all(places).find(({ event }) => event === id);
   }
+}
+
+/** @throws {CrdtError} `CRDT_MALFORMED` if one of the `moved` items is its own ancestor. */
+export function* checkNesting(moved: readonly (Item | undefined)[]): Cooperative<void> {
+  const seen = new Set<Item>();
+  yield* runYielding(moved, (item) => {
+    const path = new Set<Item>();
+    for (let at = item; at && !seen.has(at); at = (at.winner?.list ?? at.container)?.item) {
+      if (path.has(at)) throw malformed('item contains itself');
+      path.add(at);
+    }
+    for (const each of path) seen.add(each);
+  });
 }

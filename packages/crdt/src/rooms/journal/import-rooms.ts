@@ -11,8 +11,10 @@ import {
   required,
   Semaphore,
 } from '@ds/internal';
+import { runToCompletion } from '../../document/history/cooperative-scheduling.ts';
 import { CrdtError } from '../../errors.ts';
 import { documentIdOf } from '../document-identity.ts';
+import { isCheckpointOutdated } from '../server-document.ts';
 import { type RoomStore, roomNamesIn, StoreLog } from '../store-log.ts';
 import { JournalLog, type JournalLogPorts } from './journal-log.ts';
 import { JOURNAL, type RoomJournal } from './room-journal.ts';
@@ -108,6 +110,7 @@ async function importRoom(
       if (target.isEmpty && source.mark !== undefined) target.adoptMark(source.mark);
       target.apply(source.document.updateSince(target.document.version()));
       if (!target.isChanged) return 'skipped';
+      if (isCheckpointOutdated(target.document)) runToCompletion(target.renewCheckpoint());
       await target.save();
       return 'imported';
     } catch (error) {

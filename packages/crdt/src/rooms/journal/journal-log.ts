@@ -8,6 +8,9 @@
  * older records are removed. Pruning is such a snapshot too. A server that has not pruned the same
  * history must load the room again, or it would accept edits that the stream can no longer take.
  *
+ * A snapshot has the room's checkpoint attached, if there is one. A server loads the room from that, and
+ * then replays none of the snapshot's history.
+ *
  * Invariants: every entry can be applied to the entries before it. A snapshot that is not the first
  * and prunes nothing has no new commits in its body, so a server that follows the stream skips it.
  */
@@ -15,13 +18,22 @@ import { crc32, Semaphore } from '@ds/internal';
 import { partsOf } from '../../document/api/document.ts';
 import { eachCommit } from '../../document/changes/update.ts';
 import { BASE } from '../../document/history/commits.ts';
+import type { Cooperative } from '../../document/history/cooperative-scheduling.ts';
+import { UNCOMPRESSED } from '../../document/history/packed-bytes.ts';
 import { split } from '../../document/snapshots/prune.ts';
 import { malformed } from '../../errors.ts';
 import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
 import { documentIdOf } from '../document-identity.ts';
 import { RoomLog, type Watermark } from '../room-log.ts';
 import type { DurableVersion } from '../room-views.ts';
-import { openServerDocument, prunedVersion } from '../server-document.ts';
+import {
+  checkpointOf,
+  isCheckpointOutdated,
+  openServerDocument,
+  prunedVersion,
+  saveOf,
+} from '../server-document.ts';
+import type { TimeSlicer } from '../time-slicer.ts';
 import { decodeSnapshot, type Entry, encodeSnapshot, PART_BYTES } from './records.ts';
 import { type Draft, StreamCursor, type StreamPorts } from './stream-cursor.ts';
 
@@ -64,9 +76,16 @@ export class JournalLog extends RoomLog {
   #durablePrefix = 0;
   /** The stream's last snapshot. Replaced by each new one. */
   #snapshot:
-    | { readonly bytes: number; readonly pruned: number; readonly fromVersion: number }
+    | {
+        readonly bytes: number;
+        readonly pruned: number;
+        readonly fromVersion: number;
+        readonly hasAttachment: boolean;
+      }
     | undefined;
   #hasDeletion = false;
+  /** Whether a checkpoint was built since the last snapshot. */
+  #hasNewCheckpoint = false;
 
   constructor(room: string, ports: JournalLogPorts) {
     super(openServerDocument(), { pruneAfterMs: ports.pruneAfterMs, clock: ports.journalTime });
@@ -92,11 +111,23 @@ export class JournalLog extends RoomLog {
   }
 
   get isChanged(): boolean {
-    return !this.areEditsDurable || !this.isMarkWritten;
+    return !this.areEditsDurable || !this.isMarkWritten || this.#isAttachmentDue;
   }
 
   override get areEditsDurable(): boolean {
     return this.events <= this.#durableEvents;
+  }
+
+  /** The checkpoint is built halfway to the next snapshot, which then need not wait for it. */
+  get needsCheckpoint(): boolean {
+    const { hasAppended, tailBytes } = this.cursor;
+    const isHalfway = hasAppended && tailBytes > this.#maxTailBytes / 2;
+    return isHalfway && !this.#hasNewCheckpoint && isCheckpointOutdated(this.document);
+  }
+
+  override *renewCheckpoint(): Cooperative<void> {
+    yield* super.renewCheckpoint();
+    this.#hasNewCheckpoint = true;
   }
 
   /**
@@ -143,11 +174,22 @@ export class JournalLog extends RoomLog {
   }
 
   /** Shortens the next load of a saved room. A server that has only read the room writes nothing. */
-  async compact(): Promise<void> {
+  async compact(slicer: TimeSlicer): Promise<void> {
     const { hasAppended, tailBytes } = this.cursor;
     const minBytes = Math.max(MIN_UNLOAD_BYTES, MIN_UNLOAD_SHARE * (this.#snapshot?.bytes ?? 0));
     if (!hasAppended || tailBytes < minBytes) return;
+    await slicer.run(this.#prepareSnapshot(), () => false);
     await this.#exclusively(() => this.#writeSnapshot(this.#draftSnapshot()));
+  }
+
+  *#prepareSnapshot(): Cooperative<void> {
+    if (isCheckpointOutdated(this.document)) yield* this.renewCheckpoint();
+    while (this.#unpackNextPage()) yield;
+  }
+
+  /** A snapshot has the whole history, and unpacking all of that at once would block the server. */
+  #unpackNextPage(): boolean {
+    return partsOf(this.document).commits.stored?.unpackNext() ?? false;
   }
 
   /** Lets the writes in flight finish. */
@@ -174,8 +216,12 @@ export class JournalLog extends RoomLog {
 
       // Both are encoded now, so that the update covers everything in the snapshot's body.
       const update = needsSnapshot ? undefined : this.#draftUpdate();
-      const snapshot =
-        needsSnapshot || this.#isLong || !this.isMarkWritten ? this.#draftSnapshot() : undefined;
+      const isDue =
+        needsSnapshot ||
+        !this.isMarkWritten ||
+        this.#isAttachmentDue ||
+        (this.#isLong && !this.#unpackNextPage());
+      const snapshot = isDue ? this.#draftSnapshot() : undefined;
       if (update !== undefined) await this.cursor.write(update);
       const isOutdated = update !== undefined && exceeds(wanted, this.#durable);
       if (snapshot !== undefined && !isOutdated) await this.#writeSnapshot(snapshot);
@@ -227,7 +273,8 @@ export class JournalLog extends RoomLog {
     // than the final record can carry.
     const isWanted = (): boolean =>
       this.#snapshot === previous && this.#pruned === pruned && rest().length <= PART_BYTES;
-    return { type: 'snapshot', body, rest, isWanted };
+    const attachment = checkpointOf(this.document) && saveOf(this.document, UNCOMPRESSED);
+    return { type: 'snapshot', body, attachment, rest, isWanted };
   }
 
   #merge(entry: Entry): void {
@@ -246,13 +293,23 @@ export class JournalLog extends RoomLog {
     this.listener?.merged(this.events - this.#durableEvents > unsaved);
   }
 
-  #mergeSnapshot(body: Uint8Array, { fromVersion, recordedAt }: Entry): void {
+  #mergeSnapshot(body: Uint8Array, { attachment, fromVersion, recordedAt }: Entry): void {
     const { identity, pruned, mark, update } = decodeSnapshot(body);
     if (!this.isEmpty && (identity !== crc32(this.#identity()) || pruned !== this.#pruned)) {
       throw new Error('another server has created or pruned the room');
     }
-    if (this.#snapshot?.pruned !== pruned) this.#mergeUpdate(update);
-    this.#snapshot = { bytes: body.length, pruned, fromVersion };
+    if (attachment.length > 0 && this.isEmpty && !this.cursor.isLoaded) {
+      this.document = openServerDocument(attachment);
+      this.historyBytes = update.length;
+      this.#markDurable(this.document.version());
+    } else if (this.#snapshot?.pruned !== pruned) this.#mergeUpdate(update);
+    this.#hasNewCheckpoint = false;
+    this.#snapshot = {
+      bytes: body.length,
+      pruned,
+      fromVersion,
+      hasAttachment: attachment.length > 0,
+    };
     // An unsaved watermark of this server outlasts a snapshot that only repeats the previous one.
     if (mark?.atMs === 0 || this.isMarkWritten) {
       this.mark = mark && { ...mark, atMs: mark.atMs || recordedAt };
@@ -295,7 +352,17 @@ export class JournalLog extends RoomLog {
 
   /** Whether the records since the last snapshot outweigh it. */
   get #isLong(): boolean {
-    return this.cursor.tailBytes > Math.max(MIN_COMPACT_BYTES, this.#snapshot?.bytes ?? 0);
+    return this.cursor.tailBytes > this.#maxTailBytes;
+  }
+
+  /** A room's first checkpoint is stored at once. The next snapshot may be far off, as after an upload. */
+  get #isAttachmentDue(): boolean {
+    const isLacking = this.#hasNewCheckpoint && this.#snapshot?.hasAttachment === false;
+    return isLacking && this.cursor.hasAppended && checkpointOf(this.document) !== undefined;
+  }
+
+  get #maxTailBytes(): number {
+    return Math.max(MIN_COMPACT_BYTES, this.#snapshot?.bytes ?? 0);
   }
 
   /** The number of pruned events. */

@@ -12,6 +12,9 @@
  * Other servers' records may lie between them. Only the final record takes effect, so a writer that
  * dies halfway changes nothing.
  *
+ * A snapshot may also carry an *attachment*, a saved document of the same version as its body. That is
+ * written first, in the field `rest` of parts that have no body. A reader that ignores it loses only time.
+ *
  * Invariant: the parts of an entry come after the last snapshot or deletion. Removing the records
  * before a snapshot's first part therefore never cuts a later entry.
  */
@@ -35,7 +38,10 @@ export interface Piece {
   /** The number of parts that precede this record. */
   readonly index: number;
   readonly bytes: Uint8Array;
-  /** In the final record of a snapshot: an update with the commits that its body lacks. */
+  /**
+   * In the final record of a snapshot: an update with the commits that its body lacks. In a part: the next
+   * piece of the attachment.
+   */
   readonly rest: Uint8Array;
 }
 
@@ -105,6 +111,8 @@ export interface Entry {
   /** Undefined if a part was removed, which is harmless only if a later snapshot follows. */
   readonly body: Uint8Array | undefined;
   readonly rest: Uint8Array;
+  /** Empty if there is none. */
+  readonly attachment: Uint8Array;
   /** The version of its first record. */
   readonly fromVersion: number;
   readonly recordedAt: number;
@@ -119,7 +127,7 @@ export function isCheckpoint({ type }: Entry): boolean {
 
 /** Joins the consecutive records of one stream into entries. */
 export class EntryAssembler {
-  #open: Map<number, { readonly fromVersion: number; readonly parts: Uint8Array[] }> | undefined;
+  #open: Map<number, { readonly fromVersion: number; readonly parts: Piece[] }> | undefined;
 
   /** Returns the number of parts of an unfinished entry. */
   partsOf(id: number): number {
@@ -128,22 +136,24 @@ export class EntryAssembler {
 
   /** Returns the entry that `record` completes, if any. */
   add({ type, data, version, recordedAt }: StreamRecord): Entry | undefined {
-    const { id, index, bytes, rest } = decodePiece(data);
+    const piece = decodePiece(data);
+    const { id, index, bytes, rest } = piece;
     if (type === 'turn') return undefined;
     const { fromVersion = version, parts = [] } = this.#open?.get(id) ?? {};
     const isNext = index === parts.length;
     if (type === 'part') {
-      if (isNext) (this.#open ??= new Map()).set(id, { fromVersion, parts: [...parts, bytes] });
+      if (isNext) (this.#open ??= new Map()).set(id, { fromVersion, parts: [...parts, piece] });
       return undefined;
     }
     if (type !== 'snapshot' && type !== 'update' && type !== 'change' && type !== 'deleted') {
       throw malformed(`unknown type '${type}' in a room's stream`);
     }
-    const whole = parts.length === 0 ? bytes : concat(...parts, bytes);
+    const whole = parts.length === 0 ? bytes : concat(...parts.map((part) => part.bytes), bytes);
     const entry = {
       type,
       body: isNext ? whole : undefined,
       rest,
+      attachment: parts.length === 0 ? NO_BYTES : concat(...parts.map((part) => part.rest)),
       fromVersion,
       recordedAt,
     } as const;

@@ -80,6 +80,8 @@ export type AppendOutcome =
 export interface Draft {
   readonly type: EntryType;
   readonly body: Uint8Array;
+  /** Of a snapshot: see records.ts. */
+  readonly attachment?: Uint8Array | undefined;
   /** Asked before each append. False once the entry is in the stream, or must not be added. */
   isWanted(): boolean;
   /** Computed for each attempt at the final record. */
@@ -181,8 +183,9 @@ export class StreamCursor {
 
   /** Appends an entry, in parts if it is large, for as long as it is wanted. Calls must not overlap. */
   async write(draft: Draft): Promise<void> {
-    const { type, body, isWanted, rest } = draft;
-    const parts = Math.max(0, Math.ceil(body.length / PART_BYTES) - 1);
+    const { type, body, attachment = NO_BYTES, isWanted, rest } = draft;
+    const leading = Math.ceil(attachment.length / PART_BYTES);
+    const parts = leading + Math.max(0, Math.ceil(body.length / PART_BYTES) - 1);
     const id = parts === 0 ? 0 : 1 + Math.floor(this.#ports.random() * 2 ** 48);
     for (this.assertFresh(); isWanted(); this.assertFresh()) {
       if (this.#turn === this.#version && this.#turn !== this.#ownTurn) await this.#yieldTurn();
@@ -190,8 +193,9 @@ export class StreamCursor {
       else {
         // Falls back to 0 if another server's snapshot has made the earlier parts obsolete.
         const index = this.#assembler.partsOf(id);
-        const bytes = body.subarray(index * PART_BYTES, (index + 1) * PART_BYTES);
-        if (index < parts) await this.#append('part', { id, index, bytes, rest: NO_BYTES });
+        const bytes = index < leading ? NO_BYTES : pieceOf(body, index - leading);
+        const attached = pieceOf(attachment, index);
+        if (index < parts) await this.#append('part', { id, index, bytes, rest: attached });
         else await this.#append(type, { id, index, bytes, rest: rest?.() ?? NO_BYTES }, draft);
       }
     }
@@ -400,6 +404,10 @@ export class StreamCursor {
   assertFresh(): void {
     if (this.#stale !== undefined) throw this.#stale;
   }
+}
+
+function pieceOf(bytes: Uint8Array, nth: number): Uint8Array {
+  return bytes.subarray(nth * PART_BYTES, (nth + 1) * PART_BYTES);
 }
 
 function isSame(a: StreamRecord, b: StreamRecord): boolean {

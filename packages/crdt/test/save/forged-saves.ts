@@ -1,0 +1,79 @@
+/** Changes bytes of a save's image, repairs its checksum, and uses the result in every way. */
+import { readArchive, writeArchive } from '../../src/document/history/serialize.ts';
+import { CrdtError, pruning } from '../../src/document.ts';
+import { type Doc, open } from '../document/schema.ts';
+import { type Below, belowOf, editAtRandom } from './random-edits.ts';
+import { runHistory } from './reloads.ts';
+
+export type Outcome = 'rejected' | 'closed' | 'working';
+
+/** @throws any error that is not a `CrdtError`, and an `Error` if a closed document still answers. */
+export function* forgeSaves(seed: number, attempts: number): Generator<Outcome> {
+  const { documents } = runHistory(seed, undefined, false);
+  const [author, saver] = documents as [Doc, Doc];
+  saver.apply(author.updateSince(saver.version()));
+  const image = readArchive(saver.save()).image as Uint8Array;
+
+  // These updates undo and edit what the save has.
+  const below = belowOf(seed, 'forgeries');
+  for (let rest = 4; rest > 0; rest -= 1) author.undo();
+  editAtRandom(author, below);
+  const later = documents.map((document) => document.updateSince(saver.version()));
+
+  for (let rest = attempts; rest > 0; rest -= 1) {
+    yield use(writeArchive(changed(image, below)), later, below);
+  }
+}
+
+function changed(image: Uint8Array, below: Below): Uint8Array {
+  const bytes = image.slice();
+  for (let rest = below(3) ? 1 : 3; rest > 0; rest -= 1) {
+    const at = below(bytes.length);
+    const old = bytes[at] as number;
+    bytes[at] = [below(256), old ^ (1 << below(8)), old + 2, old - 2, 0][below(5)] as number;
+  }
+  return bytes;
+}
+
+function use(saved: Uint8Array, later: readonly Uint8Array[], below: Below): Outcome {
+  let isClosed = false;
+  const attempt = <Result>(act: () => Result): Result | undefined => {
+    try {
+      return act();
+    } catch (error) {
+      if (!(error instanceof CrdtError)) throw error;
+      return undefined;
+    }
+  };
+  const document = attempt(() => open(9, saved, { pruning }));
+  if (document === undefined) return 'rejected';
+
+  const call = (act: () => unknown): void =>
+    attempt(() => {
+      try {
+        act();
+      } catch (error) {
+        isClosed ||= (error as CrdtError).code === 'CRDT_CLOSED';
+        throw error;
+      }
+      if (isClosed) throw new Error('a closed document has answered');
+    });
+  document.onChange(({ paths }) => paths);
+  call(() => document.value);
+  for (const update of later) {
+    call(() => document.apply(update));
+    call(() => document.value);
+  }
+  for (let rest = 8; rest > 0; rest -= 1) call(() => editAtRandom(document, below));
+  call(() => [document.undo(), document.undo(), document.redo()]);
+  call(() => document.value.todos.map((item) => document.keyOf(item)));
+
+  // What it passes on may be wrong, but must not make another replica fail without a code either.
+  let passedOn: Uint8Array[] = [];
+  call(() => (passedOn = [document.updateSince(), document.save()]));
+  if (isClosed) return 'closed';
+  attempt(() => passedOn[0] && open(8, undefined, { pruning }).apply(passedOn[0]));
+  attempt(() => passedOn[1] && open(8, passedOn[1], { pruning }).value);
+  call(() => document.prune(new Map()));
+  return 'working';
+}
