@@ -9,6 +9,11 @@ export interface Candidate extends Backend {
   readonly priority?: number;
 }
 
+/** Whether an error is the answer that a name does not exist, or has no such records. */
+export function isAbsent(error: unknown): boolean {
+  return ['ENOTFOUND', 'ENODATA'].includes(Object(error).code);
+}
+
 export class DnsClient {
   readonly #resolver = new Resolver({ timeout: 1_000, tries: 2 });
   readonly #usesSystem: boolean;
@@ -40,11 +45,14 @@ export class DnsClient {
       // A weight of 0 means rarely rather than never.
       return hosts.map((host) => ({ ...host, priority, weight: weight || 0.01 }));
     });
-    const found = (await Promise.allSettled(targets)).flatMap((result) =>
-      result.status === 'fulfilled' ? result.value : [],
+    const results = await Promise.allSettled(targets);
+    const found = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const errors = results.flatMap((result) =>
+      result.status === 'rejected' ? [result.reason] : [],
     );
-    if (found.length === 0) await Promise.all(targets);
-    return found;
+    if (found.length > 0 || errors.length === 0) return found;
+    // The service is absent only if all of its targets are.
+    throw errors.find((error) => !isAbsent(error)) ?? errors[0];
   }
 
   close(): void {

@@ -62,7 +62,14 @@ export class Limits {
     // The ring and the transport take their names from one setting, so they cannot differ.
     const onProblem = (): void => {};
     const transport = this.#transport;
-    const limiter = new PlanLimiter({ ...bucket, name, transport, ownerOf, onProblem });
+    const limiter = new PlanLimiter({
+      ...bucket,
+      name,
+      transport,
+      ownerOf,
+      onProblem,
+      whenUnavailable: 'local',
+    });
     limiter.bucket = bucket;
     if (old) old.successor = limiter;
     return limiter;

@@ -463,6 +463,26 @@ describe('privacy', () => {
     },
   );
 
+  it.each<IncomingHttpHeaders>([{ 'cache-control': 'private' }, { vary: 'X-Forwarded-For' }])(
+    'with cacheMs, a page with %j is requested once for each caller, under their address',
+    async (headers) => {
+      await reopen({ route: { cacheMs: 60_000 } });
+      edges.reply = (request) => ({ headers, body: `for ${request.headers['x-forwarded-for']}` });
+      for (const address of ['127.0.0.3', '127.0.0.1']) {
+        expect(await edge.text('/status', { 'x-forwarded-for': address })).toBe(`for ${address}`);
+      }
+      expect(edges.requests).toHaveLength(2);
+    },
+  );
+
+  it('with cacheMs, one request under the first address fills the cache for all', async () => {
+    await reopen({ route: { cacheMs: 60_000 } });
+    for (const address of ['127.0.0.3', '127.0.0.4']) {
+      expect(await edge.text('/news', { 'x-forwarded-for': address })).toBe('1');
+    }
+    expect(edges.requests.map(({ headers }) => headers['x-forwarded-for'])).toEqual(['127.0.0.3']);
+  });
+
   it('with cacheMs, browsers fill the cache although the service compresses', async () => {
     await reopen({ route: { cacheMs: 60_000 } });
     edges.reply = ({ headers: { 'accept-encoding': coding } }) => ({

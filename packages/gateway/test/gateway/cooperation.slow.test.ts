@@ -5,6 +5,7 @@ import { openGossip } from '@ds/gossip';
 import { MemoryNetwork } from '@ds/transport/memory';
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { DnsClient, isAbsent } from '../../src/discovery/dns.ts';
 import type { Election, Gateway, HeldLock } from '../../src/index.ts';
 import { decodeReport } from '../../src/peers/shared-health.ts';
 import { OTHER_CERTIFICATE, OTHER_KEY } from '../support/certificate.ts';
@@ -25,14 +26,15 @@ async function tally(url: string, requests: number): Promise<Record<string, numb
 }
 
 describe('DNS discovery', () => {
-  it('follows A records, and keeps the last ones while the name does not resolve', async () => {
-    const { address, records } = await startNameServer();
+  it('follows A records, keeps them while the name server fails, and drops them with the name', async () => {
+    const { address, records, failing } = await startNameServer();
     const port = portOf(await backend('one'));
-    await listen(
-      createServer((_, response) => response.end('two')),
-      port,
-      '127.0.0.2',
-    );
+    let checks = 0;
+    const second = createServer(({ url }, response) => {
+      if (url === '/ready') checks += 1;
+      response.end('two');
+    });
+    await listen(second, port, '127.0.0.2');
     records.set('shop.test', ['127.0.0.1']);
     const shop = { dns: `http://shop.test:${port}`, refreshMs: 100 };
     const gateway = await open(settingsFor(shop, {}, { dnsServers: [address] }));
@@ -41,9 +43,31 @@ describe('DNS discovery', () => {
 
     records.set('shop.test', ['127.0.0.2']);
     await until(async () => (await read(gateway.url)) === 'two');
-    records.delete('shop.test');
-    await until(() => gateway.problems.some((problem) => problem.includes('ENOTFOUND shop.test')));
+    failing.add('shop.test');
+    await until(() => gateway.problems.some((problem) => problem.includes('cannot list')));
+    // The list takes effect with a round of health checks, and the second of these follows the failure.
+    const checksBefore = checks;
+    await until(() => checks >= checksBefore + 2);
     expect(await tally(gateway.url, 4)).toEqual({ two: 4 });
+
+    records.delete('shop.test');
+    failing.clear();
+    await until(async () => (await fetch(gateway.url)).status === 503);
+    expect(backendsOf(gateway)).toEqual({});
+    expect(gateway.problems.join()).toContain('ENOTFOUND shop.test');
+    records.set('shop.test', ['127.0.0.1']);
+    await until(async () => (await read(gateway.url)) === 'one');
+  });
+
+  it('an SRV service is absent only if all of its targets are', async () => {
+    const { address, records, failing } = await startNameServer();
+    const targets = ['gone.test', 'host.test'].map((target) => [0, 1, 80, target] as const);
+    records.set('_api._tcp.shop.test', targets);
+    const dns = new DnsClient([address]);
+    const isGone = () => dns.services('http://_api._tcp.shop.test').catch(isAbsent);
+    expect(await isGone()).toBe(true);
+    failing.add('host.test');
+    expect(await isGone()).toBe(false);
   });
 
   it('verifies an HTTPS backend by its name, which is also its Host', async () => {

@@ -9,12 +9,15 @@ export interface NameServer {
   readonly address: string;
   /** IPv4 addresses or SRV records, by name. Any other name does not exist. */
   readonly records: Map<string, readonly (string | SrvRecord)[]>;
+  /** The names for which the server reports a failure of its own. */
+  readonly failing: Set<string>;
 }
 
 const [A, SRV] = [1, 33];
 
 export async function startNameServer(): Promise<NameServer> {
   const records: NameServer['records'] = new Map();
+  const failing = new Set<string>();
   const socket = createSocket('udp4').on('message', (query, from) => {
     const labels: string[] = [];
     let at = 12;
@@ -22,19 +25,22 @@ export async function startNameServer(): Promise<NameServer> {
       labels.push(query.toString('latin1', at + 1, at + 1 + query[at]!));
     }
     const type = query.readUInt16BE(at + 1);
-    const known = records.get(labels.join('.').toLowerCase());
+    const name = labels.join('.').toLowerCase();
+    const known = failing.has(name) ? undefined : records.get(name);
+    // No error, SERVFAIL or NXDOMAIN.
+    const code = known ? 0 : failing.has(name) ? 2 : 3;
     const answers = (known ?? [])
       .filter((record) => type === (typeof record === 'string' ? A : SRV))
       .map(dataOf)
       // A pointer to the question's name, the type, the class, a TTL of 0, and the data.
       .map((data) => Buffer.concat([words(0xc00c, type, 1, 0, 0, data.length), data]));
-    const header = words(query.readUInt16BE(0), known ? 0x8580 : 0x8583, 1, answers.length, 0, 0);
+    const header = words(query.readUInt16BE(0), 0x8580 + code, 1, answers.length, 0, 0);
     const response = Buffer.concat([header, query.subarray(12, at + 5), ...answers]);
     socket.send(response, from.port, from.address);
   });
   await once(socket.bind(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void socket.close());
-  return { address: `127.0.0.1:${socket.address().port}`, records };
+  return { address: `127.0.0.1:${socket.address().port}`, records, failing };
 }
 
 function dataOf(record: string | SrvRecord): Buffer {
