@@ -234,6 +234,20 @@ it.each([
   });
 });
 
+it("a producer's single attempt holds for a worker with other options", async () => {
+  const { start, clock } = await setUp();
+  const [{ queue: producer }, { queue }] = [await start({ maxAttempts: 1 }), await start()];
+  await producer.add(0);
+  await producer.addMany([{ data: 1 }, { data: 2, maxAttempts: 2 }]);
+  const runs: unknown[] = [];
+  queue.work(({ data }) => {
+    runs.push(data);
+    throw new Error('the receipt could not be sent');
+  }, QUIET);
+  await clock.run(60_000);
+  expect(runs.sort()).toEqual([0, 1, 2, 2]);
+});
+
 it('a single attempt runs beside other jobs, but is not leased behind one', async () => {
   const { start, clock } = await setUp();
   const [crashing, { queue }] = [await start(), await start()];
