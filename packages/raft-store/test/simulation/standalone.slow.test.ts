@@ -1,3 +1,4 @@
+import { KvError } from '@ds/kv';
 import { createRaftGroups } from '@ds/raft/kv';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -104,53 +105,77 @@ describe.each(['local', 'global'] as const)('a %s index over an array', (scope) 
     expect(await openOrdersIn(world)).toEqual(['1a', '1b', '1c', '2a', '2b', '2c']);
   });
 
-  /** Lets the previous release's configuration reach `shard` first. */
-  function configureAsBefore(shard: number): void {
-    const configure = ShardWork.prototype.configure;
-    const spy = vi.spyOn(ShardWork.prototype, 'configure');
-    onTestFinished(() => spy.mockRestore());
-    spy.mockImplementation(function (this: ShardWork, target, config) {
-      const indexes = config.indexes.map(({ hasNullElements: _, ...index }) => index);
-      const former = { ...config, indexes, release: 6 };
-      return configure.call(this, target, target === shard ? former : config);
-    });
-  }
-
-  it('keeps one rule for all shards if the previous release has configured only the first', async () => {
+  it('refuses a query for null in its first field', async () => {
     const world = new World({ seed: 1 });
-    configureAsBefore(0);
     for (const id of members) world.addNode(id, opener({ indexes }));
-    expect(await openOrdersIn(world)).toEqual([]);
+    const { opened, run } = helpersOf(world);
+    const { store } = await opened('a');
+    await run(store.put('1', order));
+    for (const query of [{ eq: [null, null] }, { prefix: [null] }, { lte: null }]) {
+      await expect(run(store.query('open', query))).rejects.toThrow(
+        /omits the records whose customer/,
+      );
+      const inTransaction = store.transaction((tx) => tx.query('open', query));
+      await expect(run(inTransaction)).rejects.toThrow(RangeError);
+    }
+    expect((await run(store.query('open', { gt: null }))).entries).toHaveLength(2);
   });
 
-  it("does not propose this release's indexes to a store of the previous one", async () => {
-    const world = new World({ seed: 1 });
-    configureAsBefore(0);
-    for (const id of members) world.addNode(id, opener({ indexes }));
-    for (const id of members) await helpersOf(world).opened(id);
-    const configure = vi.mocked(ShardWork.prototype.configure).mockClear();
+  it.each([0, 1, 2, 4])(
+    'gets the entries that it was created without, despite a crash, and never answers from a part: %i',
+    async (seed) => {
+      // Until the spy is removed, the store is created and stays as if it had no such entries.
+      const { configure } = ShardWork.prototype;
+      const spy = vi.spyOn(ShardWork.prototype, 'configure');
+      onTestFinished(() => spy.mockRestore());
+      spy.mockImplementation(async function (this: ShardWork, shard, config) {
+        if (config.epoch > 1) throw new KvError('KV_UNAVAILABLE', 'not yet');
+        const indexes = config.indexes.map(({ hasNullElements: _, ...index }) => index);
+        return configure.call(this, shard, { ...config, indexes, release: 6 });
+      });
+      const world = new World({ seed });
+      const alerts: string[] = [];
+      const onProblem = (problem: string) => void alerts.push(problem);
+      for (const id of members) world.addNode(id, opener({ indexes, onProblem }));
+      const { opened, run } = helpersOf(world);
+      const keys = ['1', '2', '3', '4', '5', '6'];
+      for (const key of keys) await run((await opened('a')).store.put(key, order));
+      const find = async (id: string) =>
+        run((await opened(id)).store.query('open', { eq: ['ada', null] })).then(
+          ({ entries }) => entries.map(({ key }) => key),
+          ({ code }) => code,
+        );
+      expect(await find('a')).toBe('KV_UNAVAILABLE');
 
-    world.crash('c', { disk: 'lost' });
-    world.restart('c');
-    await world.runFor(30_000);
-    const proposed = configure.mock.calls.flatMap(([, config]) => config.indexes);
-    expect(proposed).not.toEqual([]);
-    expect(proposed.filter((index) => index.hasNullElements)).toEqual([]);
-  });
+      const backfill = vi.spyOn(
+        ShardWork.prototype,
+        scope === 'local' ? 'backfillLocal' : 'backfillGlobal',
+      );
+      onTestFinished(() => backfill.mockRestore());
+      spy.mockRestore();
+      // The crash comes between the configurations of two shards, or during the backfill.
+      const crashAfterMs = 5 * seed;
+      const resumed = vi.spyOn(ShardWork.prototype, 'configure');
+      onTestFinished(() => resumed.mockRestore());
+      await world.runUntil(() => resumed.mock.calls.length > 0, { withinMs: 60_000 });
+      await world.runFor(crashAfterMs);
+      for (const id of members) world.crash(id);
+      for (const id of members) world.restart(id);
+      await run((await opened('b')).store.put('7', order));
+      for (let round = 0; round < 20; round += 1) {
+        expect([[...keys, '7'], 'KV_UNAVAILABLE']).toContainEqual(await find(members[round % 3]!));
+        await world.runFor(100);
+      }
+      for (const id of members) expect(await find(id)).toEqual([...keys, '7']);
 
-  it('is refused at every start if the previous release has configured only the second', async () => {
-    const world = new World({ seed: 1 });
-    configureAsBefore(1);
-    for (const id of members) world.addNode(id, opener({ indexes }));
-    const refusal = { message: expect.stringContaining('members of different releases') };
-    await world.runFor(10_000);
-    const refused = world.nodes.filter(({ state }) => state === 'running');
-    expect(refused.length).toBeGreaterThan(0);
-    for (const { handle } of refused) expect(handle).toMatchObject({ error: refusal });
-
-    for (const id of members) world.restart(id);
-    expect(await helpersOf(world).opened(refused[0]!.id)).toMatchObject({ error: refusal });
-  });
+      backfill.mockClear();
+      for (const id of members) world.crash(id);
+      for (const id of members) world.restart(id);
+      await world.runFor(10_000);
+      expect(backfill).not.toHaveBeenCalled();
+      expect(alerts).toEqual([]);
+    },
+  );
 });
 
 it('no alert advises to remove a member that has lost its disk, because the members are fixed', async () => {
