@@ -88,6 +88,8 @@ export class Identity {
   readonly #others: readonly NodeId[];
   /** The latest `boot` of each peer, for the echo. */
   readonly #boots = new Map<NodeId, number>();
+  /** How often each peer has connected or restarted. */
+  readonly #connections = new Map<NodeId, number>();
   /** The latest recent hello of each connected peer. */
   readonly #hellos = new Map<NodeId, Hello>();
   /**
@@ -127,6 +129,11 @@ export class Identity {
     if (id === this.#options.self) return this.#options.boot;
     const hello = this.#hellos.get(id);
     return hello && this.#isOurs(hello) ? hello.boot : undefined;
+  }
+
+  /** A number that changes whenever a peer of this installation connects. Undefined without one. */
+  connectionOf(peer: NodeId): number | undefined {
+    return this.bootOf(peer) === undefined ? undefined : this.#connections.get(peer);
   }
 
   /** The connected members that vote, including this one. */
@@ -202,6 +209,7 @@ export class Identity {
     const isNewBoot = this.#boots.get(from) !== hello.boot;
     const isRecent = hello.echo === this.#options.boot;
     this.#boots.set(from, hello.boot);
+    if (isNewBoot) this.#connections.set(from, (this.#connections.get(from) ?? 0) + 1);
     if (isRecent) this.#hellos.set(from, hello);
     else if (isNewBoot) this.#hellos.delete(from);
     this.#review();

@@ -12,7 +12,7 @@ import type { Member } from '../member/member.ts';
 import { type Calls, RETRY } from './calls.ts';
 import { describeState, type Log } from './log.ts';
 import type { Message, Request, Response, SnapshotPage } from './messages.ts';
-import { storedKey } from './state-machine.ts';
+import { decodeEntry, slotOfEntry, storedKey } from './state-machine.ts';
 
 /** The lengths and tags of one entry in a page. */
 const ENTRY_BYTES = 16;
@@ -114,6 +114,11 @@ export class CatchUp {
     const [, slot] = first;
     const prefix = this.#log.sparePrefix;
     for (let entries = first[3]; entries.length > 0;) {
+      // Commits may have advanced the log past the snapshot, which then proves nothing.
+      if (slot >= this.#log.appliedSlot && entries.some((entry) => this.#contradicts(entry))) {
+        this.#member.identity.setStanding('diverged');
+        return false;
+      }
       const puts = entries.map(
         ([key, value]) => ({ type: 'put', key: storedKey(prefix, key), value }) as const,
       );
@@ -126,6 +131,16 @@ export class CatchUp {
       entries = page[3];
     }
     return true;
+  }
+
+  /**
+   * Whether an entry of a snapshot proves that this member has applied another history. An entry
+   * that was last written in a slot which this member has applied must be the one that it holds.
+   */
+  #contradicts([key, record]: SnapshotPage[3][number]): boolean {
+    const log = this.#log;
+    if (slotOfEntry(record) > log.appliedSlot) return false;
+    return log.machine.get(key)?.version !== decodeEntry(key, record).version;
   }
 
   async #call(source: NodeId, request: Request): Promise<Response> {

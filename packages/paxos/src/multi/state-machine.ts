@@ -110,6 +110,11 @@ export function decodeEntry(key: Uint8Array, record: Uint8Array): Entry {
   return { key, value: reader.rest(), version };
 }
 
+/** The slot that last wrote a stored entry. */
+export function slotOfEntry(record: Uint8Array): number {
+  return new RecordReader(record).integer();
+}
+
 /** The random id keeps versions from recurring even after all members are restored from backups. */
 function versionOf([slot, position, batch]: Stamp): Version {
   return `${slot}-${position}-${batch}`;

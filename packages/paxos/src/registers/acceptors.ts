@@ -5,12 +5,12 @@
  */
 import { concat } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
-import { compareBytes } from '@ds/storage/internal';
+import { compareBytes, crc32 } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import type { Member } from '../member/member.ts';
 import { encodeRecord, RecordReader } from '../member/records.ts';
 import { Acceptor, highestVote } from '../synod.ts';
-import type { Message, RegisterState, Request } from './messages.ts';
+import type { Checksum, Message, RegisterState, Request } from './messages.ts';
 
 const ACCEPTOR = 0x01;
 const CHOSEN = 0x02;
@@ -18,6 +18,9 @@ const CHOSEN = 0x02;
 const STATE_BYTES = 64;
 /** Bounds the memory of `voteForLearnedValues`, since a value has up to 1 MiB. */
 const REGISTERS_PER_WRITE = 32;
+
+/** Bounds the time for which one page holds up the event loop. */
+const CHECKSUMS_PER_PAGE = 500;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -32,6 +35,10 @@ export class Acceptors {
   serve(from: NodeId, request: Request & { id: number }): void {
     const member = this.#member;
     const { id } = request;
+    if (request.type === 'compare') {
+      member.send(from, { type: 'checksums', id, registers: this.#checksums(request.after) });
+      return;
+    }
     if (!member.identity.isVoter()) return;
     if (request.type === 'list') {
       member.send(from, { type: 'page', id, registers: this.#page(request.after) });
@@ -87,6 +94,20 @@ export class Acceptors {
 
   #save(name: string, acceptor: Acceptor): void {
     this.#member.disk.set(keyOf(ACCEPTOR, name), encodeAcceptor(acceptor));
+  }
+
+  /** The learned registers after `after`, as far as their values would fit one message. */
+  #checksums(after: string): Checksum[] {
+    const { disk, maxValueBytes } = this.#member;
+    const checksums: Checksum[] = [];
+    let bytes = 0;
+    const bounds = { gt: keyOf(CHOSEN, after), lt: Uint8Array.of(CHOSEN + 1) };
+    for (const { key, value } of disk.range({ ...bounds, limit: CHECKSUMS_PER_PAGE })) {
+      bytes += key.length + value.length + STATE_BYTES;
+      if (bytes > maxValueBytes && checksums.length > 0) break;
+      checksums.push([decoder.decode(key.subarray(1)), crc32(value)]);
+    }
+    return checksums;
   }
 
   /** The registers after `after` that fit one message. The last page is empty. */

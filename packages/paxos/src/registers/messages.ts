@@ -1,6 +1,16 @@
 /** The messages of the registers. A reply repeats the `id` of its request. */
 import { word } from '@ds/internal';
-import { flag, list, natural, optional, record, sized, text, within } from '@ds/internal/calls';
+import {
+  flag,
+  list,
+  natural,
+  optional,
+  record,
+  sized,
+  text,
+  tuple,
+  within,
+} from '@ds/internal/calls';
 import { MAX_KEY_BYTES, type Protocol } from '../member/member.ts';
 import type { Ballot, Vote } from '../synod.ts';
 
@@ -10,13 +20,18 @@ export interface RegisterState {
   readonly vote: Vote | null;
 }
 
+/** A learned register, and the CRC-32 of its value. */
+export type Checksum = readonly [name: string, checksum: number];
+
 export type Request =
   | { type: 'prepare'; name: string; ballot: Ballot }
   | { type: 'accept'; name: string; ballot: Ballot; value: Uint8Array }
   /** Asks whether the acceptor has voted, and changes nothing. */
   | { type: 'query'; name: string }
   /** Asks for a page of the acceptor's registers, for a member that has lost its own. */
-  | { type: 'list'; after: string };
+  | { type: 'list'; after: string }
+  /** Asks for a page of the learned registers, to compare them. */
+  | { type: 'compare'; after: string };
 
 export type Reply =
   | { type: 'promise'; name: string; ballot: Ballot; vote: Vote | null }
@@ -24,7 +39,8 @@ export type Reply =
   /** `ballot` is the acceptor's promise, which the next attempt must exceed. */
   | { type: 'rejected'; name: string; ballot: Ballot }
   | { type: 'report'; hasVoted: boolean }
-  | { type: 'page'; registers: RegisterState[] };
+  | { type: 'page'; registers: RegisterState[] }
+  | { type: 'checksums'; registers: Checksum[] };
 
 export type Message =
   ((Request | Reply) & { id: number }) | { type: 'chosen'; name: string; value: Uint8Array };
@@ -51,5 +67,7 @@ export const PROTOCOL: Protocol = {
     report: { id, hasVoted: flag },
     list: { id, after: text },
     page: { id, registers: list(record({ name, promised: ballot, vote })) },
+    compare: { id, after: text },
+    checksums: { id, registers: list(tuple(name, natural)) },
   },
 };

@@ -12,7 +12,7 @@ import type { NodeId } from '@ds/transport';
 import type { Limit, Member } from '../member/member.ts';
 import { type Ballot, highestVote } from '../synod.ts';
 import type { Acceptors } from './acceptors.ts';
-import type { Message, Reply, Request } from './messages.ts';
+import type { Checksum, Message, Reply, Request } from './messages.ts';
 
 /** The progress of one call. */
 interface Attempts {
@@ -112,6 +112,17 @@ export class Proposer {
       if (copied.length > 0 && !copied.includes(false)) member.identity.setStanding('intact');
       else await member.sleep(MAX_BACKOFF_MS);
     }
+  }
+
+  /** A page of a peer's learned registers. Undefined if it does not answer. */
+  async checksumsOf(peer: NodeId, after: string): Promise<readonly Checksum[] | undefined> {
+    const request = { type: 'compare', after } as const;
+    for (let failed = 0; failed < MAX_PAGE_ATTEMPTS; failed += 1) {
+      const attempts = { limit: {}, failed, rival: 0 };
+      const [page] = await this.#ask([peer], request, attempts, ({ length }) => length === 1);
+      if (page?.type === 'checksums') return page.registers;
+    }
+    return undefined;
   }
 
   /** Waits for another call's turn to end. Returns the register's value if that has revealed it. */

@@ -8,11 +8,13 @@ import {
   withByteStore,
 } from '@ds/internal';
 import type { WithTypedView } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { Member, type PaxosStatus } from '../member/member.ts';
 import { PAXOS_FIELDS, type PaxosOptions } from '../options.ts';
 import { Acceptors } from './acceptors.ts';
+import { Disagreements } from './disagreements.ts';
 import { type Message, NAME, PROTOCOL } from './messages.ts';
 import { Proposer } from './proposer.ts';
 
@@ -65,8 +67,14 @@ export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<P
   );
   const acceptors = new Acceptors(member);
   const proposer = new Proposer(member, acceptors);
+  const disagreements = new Disagreements(member, acceptors);
   await member.start(() => ({ receive }));
   member.spawn(proposer.recoverWhenStale());
+  for (const peer of member.others) {
+    member.spawn(
+      disagreements.compareWhenConnected(peer, (...page) => proposer.checksumsOf(...page)),
+    );
+  }
 
   function receive(from: NodeId, message: Message): void {
     switch (message.type) {
@@ -74,9 +82,11 @@ export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<P
       case 'accept':
       case 'query':
       case 'list':
+      case 'compare':
         acceptors.serve(from, message);
         break;
       case 'chosen':
+        if (disagreements.check(from, [message.name, crc32(message.value)])) break;
         proposer.learn(message.name, message.value);
         break;
       default:
@@ -90,6 +100,9 @@ export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<P
     const { signal } = checkOptions(who, given as PaxosCallOptions, { signal: signalKind });
     signal?.throwIfAborted();
     if (member.stopped) throw member.stopped;
+    const [problem] = disagreements.problems(name);
+    if (problem) throw new PaxosError('PAXOS_UNAVAILABLE', `${problem.message}; ${problem.remedy}`);
+
     const chosen = await proposer.decide(name, value, member.within(member.timeoutMs, { signal }));
     if (chosen !== undefined) return chosen && new Uint8Array(chosen);
     const message = `register ${JSON.stringify(name)} is undetermined after ${member.timeoutMs} ms: ${member.obstacle()}`;
@@ -109,7 +122,10 @@ export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<P
     },
     learn: async (name, callOptions) =>
       (await decide('learn', name, null, callOptions)) ?? undefined,
-    status: () => member.status(),
+    status() {
+      const status = member.status();
+      return { ...status, problems: [...status.problems, ...disagreements.problems()] };
+    },
     close: () => member.close(),
     [Symbol.asyncDispose]: () => member.close(),
   };
