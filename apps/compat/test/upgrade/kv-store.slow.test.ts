@@ -38,9 +38,10 @@ afterEach(() => {
 const httpOf = (node: string): string => `127.0.0.1:${httpPorts[NAMES.indexOf(node)]}`;
 const othersOf = (node: string): string[] => NAMES.filter((name) => name !== node);
 
-function start(node: string, version: string): void {
+function start(node: string, version: string, ...flags: string[]): void {
   const args = [
     join(work, `${version}.mjs`),
+    ...flags,
     ...['--id', node, '--data', join(work, node), '--key-file', join(work, 'key')],
     ...['--http', httpOf(node), '--listen', new URL(addresses[node]!).host],
     ...othersOf(node).flatMap((peer) => ['--peer', `${peer}=${addresses[peer]}`]),
@@ -101,8 +102,7 @@ test(TITLE, { timeout: 600_000 }, async (context) => {
   await bundle(join(release, SERVER), release, join(work, 'old.mjs'));
   await bundle(join(ROOT, SERVER), ROOT, join(work, 'new.mjs'));
 
-  // The previous release founds a cluster without `--bootstrap`, and rejects that beside `--peer`.
-  for (const node of NAMES) start(node, 'old');
+  for (const node of NAMES) start(node, 'old', '--bootstrap');
   await writeUnderEachLeader('old');
   const steps = [...NAMES.map((node) => [node, 'new'] as const), ['a', 'old'] as const];
   for (const [node, version] of steps) {

@@ -24,6 +24,9 @@ const EPOCH_TABLE = Uint8Array.of(0x65);
 type Version = Pick<typeof current, 'openChain' | 'openSingleLeader'>;
 type Node = current.Chain | current.SingleLeader;
 
+/** Release 0.3.0, which has no option `bootstrap`. */
+let untrimmed: Version;
+
 /** Nodes of either version, on one network and a manual clock. */
 class Site {
   readonly clock = new ManualClock({ wallMs: 1.8e12 });
@@ -57,7 +60,7 @@ class Site {
         })
       : version.openSingleLeader({
           ...options,
-          ...(version === current && { bootstrap: true }),
+          ...(version !== untrimmed && { bootstrap: true }),
           replicas: NODES,
           leader: 'a',
         }));
@@ -119,7 +122,6 @@ class Site {
 describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${RELEASE}`, () => {
   let work: string;
   let released: Version;
-  let untrimmed: Version;
 
   async function importRelease(version: string): Promise<Version> {
     const [checkout, file] = [join(work, version), join(work, `${version}.mjs`)];
