@@ -32,6 +32,7 @@ export function toBase64Url(bytes: Uint8Array): string {
  * validate untrusted text or its result. The result shares no memory with others.
  */
 export function fromBase64(text: string): Uint8Array {
+  // On Node 26, `Uint8Array.fromBase64` takes three times as long.
   if (host.Buffer) return new Uint8Array(host.Buffer.from(text, 'base64'));
   const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));

@@ -4,7 +4,8 @@
  * Node has no binding for the call, so the `flock` program of util-linux or BusyBox is run with the
  * file as descriptor 3. The lock belongs to the open file description and outlives that program. It
  * is released when the file is closed, either by its owner or by the kernel when the owner dies,
- * even as a terminated worker thread.
+ * even as a terminated worker thread. A call through `node:ffi` would print a warning in every process,
+ * and a lock through `node:sqlite` is lost when its owner copies the file.
  *
  * Deno has a binding, which needs no permission to run programs. The binding accepts only a file
  * that Deno's own API has opened, so the file is opened a second time.

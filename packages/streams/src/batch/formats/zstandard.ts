@@ -4,6 +4,9 @@
  * fzstd decodes the blocks but ignores a frame's checksum, size and dictionary, without which damage
  * often yields other text instead of an error. The frames are therefore delimited here, and their
  * content is verified.
+ *
+ * `node:zlib` is six times as fast, but loses data in silence: Node drops everything after a damaged magic
+ * number, Bun accepts a damaged later frame, and Deno misreads several frames.
  */
 import { Buffer } from 'node:buffer';
 import { IncrementalXxh64 } from '@ds/hashring/internal';
