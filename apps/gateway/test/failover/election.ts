@@ -5,6 +5,7 @@ import type { GatewayOptions } from '@ds/gateway';
 const { MEMBER = '', TOKEN: token = '' } = process.env;
 const options: Partial<GatewayOptions> = {
   election: await connectCluster({ members: { a: MEMBER }, token }),
+  lock: 'gateway',
 };
 
 export default options;

@@ -17,12 +17,12 @@ class PlanLimiter extends DistributedLimiter {
   bucket: Omit<Plan, 'priority'> | undefined;
   successor: PlanLimiter | undefined;
 
-  override decide(key: string, cost?: number): Decision | Promise<Decision> {
-    const decision = super.decide(key, cost);
+  override decide(...call: Parameters<DistributedLimiter['decide']>): Decision | Promise<Decision> {
+    const decision = super.decide(...call);
     if (!(decision instanceof Promise)) return decision;
     return decision.catch((error) => {
       if (!this.successor) throw error;
-      return this.successor.decide(key, cost);
+      return this.successor.decide(...call);
     });
   }
 }

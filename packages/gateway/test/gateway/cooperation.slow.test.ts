@@ -213,7 +213,7 @@ describe('a passive gateway', () => {
 
   it('is ready only while it holds the lock, and campaigns again after a failure', async () => {
     const { election, campaigns, releases } = scriptedElection();
-    const gateway = await open(settingsFor([await backend('shop')]), { election });
+    const gateway = await open(settingsFor([await backend('shop')]), { election, lock: 'gateway' });
     expect(await ready(gateway)).toBe(503);
     const stray = await fetch(gateway.url);
     expect([await stray.text(), stray.headers.get('connection')]).toEqual(['shop', 'close']);
@@ -233,9 +233,15 @@ describe('a passive gateway', () => {
     expect(releases()).toBe(2);
   });
 
+  it('needs the name of its lock', async () => {
+    const { election } = scriptedElection();
+    const opening = open(settingsFor([await backend('shop')]), { election });
+    await expect(opening).rejects.toThrow(/election needs the option lock/);
+  });
+
   it('notices an expired lease before any event, as after a suspend', async () => {
     const { election, campaigns } = scriptedElection();
-    const gateway = await open(settingsFor([await backend('shop')]), { election });
+    const gateway = await open(settingsFor([await backend('shop')]), { election, lock: 'gateway' });
     const held = { signal: new AbortController().signal };
     campaigns[0]!.grant(held);
     expect(gateway.status().isReady).toBe(true);

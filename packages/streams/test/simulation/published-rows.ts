@@ -40,7 +40,7 @@ export async function simulate(seed: number): Promise<{ events: number }> {
   try {
     await world.runUntil(() => outcome !== undefined, { withinMs: 60_000 });
     await outcome;
-    return { events: world.counts.events };
+    return { events: world.counts().events };
   } finally {
     await world.close();
   }
