@@ -15,6 +15,7 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import type { CallOptions } from './call-options.ts';
 import { type AsyncLimiter, DECISION, type Decision, type Limiter } from './limiter.ts';
 
 /** A local or remote limiter that supports refunds. */
@@ -30,12 +31,13 @@ export interface Check<Of extends RefundingLimiter = Limiter> {
   /** The key in that limiter, such as a user or a tenant. */
   readonly key: string;
   /**
-   * How much to consume.
+   * How much to consume. A limiter of this package also accepts {@link CallOptions} here.
    * @default 1
    */
-  readonly cost?: number;
+  readonly cost?: number | CallOptions;
 }
 
+const COST = /* @__PURE__ */ integer(0);
 const FIELDS: Fields<Check> = {
   limiter: /* @__PURE__ */ required(
     /* @__PURE__ */ object<Limiter>(
@@ -44,7 +46,12 @@ const FIELDS: Fields<Check> = {
     ),
   ),
   key: /* @__PURE__ */ required(text),
-  cost: /* @__PURE__ */ integer(0),
+  // The limiter validates the options of a call.
+  cost: /* @__PURE__ */ validator(
+    'an integer from 0, or { limit, burst, cost }',
+    (value) => COST.accepts(value) || 'limit' in Object(value),
+    'number',
+  ),
 };
 const ASYNC_FIELDS: Fields<Check<RefundingLimiter>> = {
   ...FIELDS,
@@ -80,7 +87,9 @@ export function decideAll(checks: readonly Check[]): Decision {
       const { limiter, key, cost } = check;
       // After a denial, the remaining limits are only peeked at, to find the longest wait.
       const isRefused = taken.length < decisions.length;
-      const decision = isRefused ? limiter.peek(key, cost) : limiter.decide(key, cost);
+      const decision = isRefused
+        ? limiter.peek(key, cost as number)
+        : limiter.decide(key, cost as number);
       // A promise has none of a decision's fields, so it must not be combined as one.
       rejectPromise(
         decision,
@@ -92,7 +101,7 @@ export function decideAll(checks: readonly Check[]): Decision {
     allowed = taken.length === checks.length;
   } finally {
     // Also refund if a limiter threw, as a closed quota does.
-    if (!allowed) for (const { limiter, key, cost } of taken) limiter.refund(key, cost);
+    if (!allowed) for (const { limiter, key, cost } of taken) limiter.refund(key, cost as number);
   }
   return together(allowed, decisions);
 }
@@ -110,7 +119,7 @@ export async function decideAllAsync(
   const ask = async (check: Check<RefundingLimiter>): Promise<Decision> => {
     const decision = argument(
       "decideAllAsync: a limiter's decision",
-      await check.limiter.decide(check.key, check.cost),
+      await check.limiter.decide(check.key, check.cost as number),
       DECISION,
     );
     if (decision.allowed) taken.push(check);
@@ -120,7 +129,7 @@ export async function decideAllAsync(
   const allowed = taken.length === checks.length;
   if (!allowed) {
     const giveBack = async ({ limiter, key, cost }: Check<RefundingLimiter>): Promise<void> =>
-      limiter.refund(key, cost);
+      limiter.refund(key, cost as number);
     // A failed refund is safe: the limit is not exceeded, and the tokens refill over time.
     await Promise.allSettled(taken.map(giveBack));
   }

@@ -32,9 +32,13 @@ export class Blocklist {
     this.#slots = new Slots(this.#ends, maxKeys);
   }
 
+  get isEmpty(): boolean {
+    return this.#slots.keys === 0;
+  }
+
   /** Remaining block time in ticks, or 0. Skips the lookup while no key is blocked. */
   left(key: string, now: number): number {
-    return this.#slots.keys === 0 ? 0 : this.#ends.used(this.#slots.find(key), now);
+    return this.isEmpty ? 0 : this.#ends.used(this.#slots.find(key), now);
   }
 
   block(key: string, now: number, ticks: number): void {
@@ -42,7 +46,7 @@ export class Blocklist {
   }
 
   unblock(key: string): void {
-    if (this.#slots.keys === 0) return;
+    if (this.isEmpty) return;
     const slot = this.#slots.find(key);
     if (slot !== NO_SLOT) this.#slots.release(slot);
   }

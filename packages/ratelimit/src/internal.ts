@@ -1,5 +1,7 @@
 /** What other `@ds` packages need from this one. It may change in any release. */
 
+export { applyCall, limiterId, NamedLimit, parseLimiterId } from './named-limit.ts';
+export { type Policy, type Rate, readPolicy } from './policy.ts';
 export { type LimiterBackend, type RemoteDecision, RemoteLimiter } from './remote-limiter.ts';
-export { type Reservation, type Reserve, release, reserve } from './reservations.ts';
+export { reserve } from './reservations.ts';
 export type { Delivery } from './sent-decisions.ts';

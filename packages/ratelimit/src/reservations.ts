@@ -10,6 +10,7 @@
  * of a key that begin within one second are counted as a *group*, which expires {@link RESERVED_MS}
  * after its latest one began. Later requests join other groups, and so cannot keep it alive.
  */
+import type { CallOptions } from './call-options.ts';
 import { type AsyncLimiter, type Decision, hookOf } from './limiter.ts';
 
 export const RESERVED_MS = 60_000;
@@ -23,11 +24,12 @@ export function groupAt(nowMs: number): number {
 export interface Reservation extends Decision {
   /** Call it once, when the request has ended and after any refund. */
   readonly release?: () => void | Promise<void>;
-  /** Set by a `RateLimiter`, for {@link release}. */
-  readonly group?: number;
 }
 
-export type Reserve = (key: string, cost: number) => Reservation | Promise<Reservation>;
+/** Only the limiters of this package accept options in place of a cost. */
+type Cost = number | CallOptions;
+
+export type Reserve = (key: string, cost: Cost) => Reservation | Promise<Reservation>;
 
 /** Registered globally, because the limiter may come from another copy of this package. */
 const RESERVE = /* @__PURE__ */ Symbol.for('@ds/ratelimit/reserve');
@@ -39,13 +41,10 @@ const RESERVE = /* @__PURE__ */ Symbol.for('@ds/ratelimit/reserve');
 export const SEND_ANYWAY: symbol = /* @__PURE__ */ Symbol.for('@ds/ratelimit/send-anyway');
 
 /** Returns undefined unless {@link reserve} is the caller of `decide`. */
-export type ReserveIfAsked = (key: string, cost: number) => ReturnType<Reserve> | undefined;
+export type ReserveIfAsked = (key: string, cost: Cost) => ReturnType<Reserve> | undefined;
 
-interface Provided {
-  /** @param outer the limiter as its user passed it, which may be a proxy */
-  (key: string, cost: number, outer?: AsyncLimiter): ReturnType<Reserve>;
-  release?(key: string, group: number): void;
-}
+/** @param outer the limiter as its user passed it, which may be a proxy */
+type Provided = (key: string, cost: Cost, outer?: AsyncLimiter) => ReturnType<Reserve>;
 
 /**
  * For limiters with `blockMs`. The others need no reservations.
@@ -60,14 +59,13 @@ export function provideReserve(limiter: AsyncLimiter, reserve: Reserve): Reserve
     const made: ReturnType<Reserve>[] = [];
     collecting = made;
     try {
-      const answer = outer.decide(key, cost);
+      const answer = outer.decide(key, cost as number);
       return made.every((each) => each === answer) ? answer : holdingAll(answer, made);
     } finally {
       collecting = undefined;
     }
   };
-  // The `reserve` of a `RateLimiter` also has a `release`.
-  Object.defineProperty(limiter, RESERVE, { value: Object.assign(provided, reserve) });
+  Object.defineProperty(limiter, RESERVE, { value: provided });
   return (key, cost) => {
     collecting?.push(reserve(key, cost));
     return collecting?.at(-1);
@@ -87,13 +85,8 @@ async function holdingAll(
   return { ...(await answer), release };
 }
 
-/** Releases a reservation of a `RateLimiter` by its key, for a request of another process. */
-export function release(limiter: AsyncLimiter, key: string, group: number): void {
-  hookOf<Provided>(limiter, RESERVE)?.release?.(key, group);
-}
-
 /** Like `limiter.decide`, for a request that may be refunded. */
-export function reserve(limiter: AsyncLimiter, key: string, cost: number): ReturnType<Reserve> {
+export function reserve(limiter: AsyncLimiter, key: string, cost: Cost): ReturnType<Reserve> {
   const provided = hookOf<Provided>(limiter, RESERVE);
-  return provided ? provided(key, cost, limiter) : limiter.decide(key, cost);
+  return provided ? provided(key, cost, limiter) : limiter.decide(key, cost as number);
 }

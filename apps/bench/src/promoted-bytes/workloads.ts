@@ -178,7 +178,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       const { HashRing } = await import('@ds/hashring');
       const [network, view] = [await memoryNetwork(), new HashRing(RING)];
       const [limiter] = MEMBERS.map(
-        (self) => new DistributedLimiter({ ...LIMIT, transport: network.join(self), view }),
+        (self) =>
+          new DistributedLimiter({ name: 'api', ...LIMIT, transport: network.join(self), view }),
       );
       const decide = decisions(limiter!);
       // Most decisions use leased tokens, and would otherwise never let a message arrive.

@@ -36,7 +36,12 @@ function caselessProxy(limiter: AsyncLimiter): AsyncLimiter {
 const LIMITERS: Readonly<Record<string, () => AsyncLimiter>> = {
   'a subclass of RateLimiter': () => new CaselessLimiter(POLICY),
   'a subclass of RedisLimiter': () =>
-    new CaselessRedisLimiter({ ...POLICY, name: 'default', client: OFFLINE_CLIENT }),
+    new CaselessRedisLimiter({
+      ...POLICY,
+      name: 'default',
+      client: OFFLINE_CLIENT,
+      whenUnavailable: 'local',
+    }),
   'a proxy': () => caselessProxy(new RateLimiter(POLICY)),
 };
 

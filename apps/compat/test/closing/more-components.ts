@@ -160,7 +160,7 @@ export const MORE_COMPONENTS: Readonly<Record<string, Component>> = {
       const options = { view, onProblem, limit: 100, per: 'hour' } as const;
       const limiter = await trioOf(
         host,
-        (id) => new DistributedLimiter({ ...portsOf(host, id), ...options }),
+        (id) => new DistributedLimiter({ name: 'api', ...portsOf(host, id), ...options }),
       );
       return () => Promise.all(members.map((key) => limiter.decide(key)));
     },

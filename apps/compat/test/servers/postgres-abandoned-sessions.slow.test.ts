@@ -115,7 +115,12 @@ describeWithPostgres('abandoned sessions', () => {
         schema: `${schema}_limits`,
         onProblem() {},
       } as const;
-      const limiter = await openPostgresLimiter({ ...options, ...policy, clock });
+      const limiter = await openPostgresLimiter({
+        ...options,
+        ...policy,
+        clock,
+        whenUnavailable: 'local',
+      });
       await stopStandby();
 
       const unlock = await lock(

@@ -468,7 +468,7 @@ export interface MemberHandle extends ClusterHandle {
    * new ClusterCache({ maxEntries, transport: cluster.transport, view: () => cluster.ring() });
    * // One rate limit for all members, from @ds/ratelimit/distributed
    * const view = () => cluster.ring();
-   * new DistributedLimiter({ limit, per, leaseMs: 2_000, transport: cluster.transport, view });
+   * new DistributedLimiter({ name, limit, per, leaseMs: 2_000, transport: cluster.transport, view });
    * ```
    */
   ring(): HashRing | undefined;

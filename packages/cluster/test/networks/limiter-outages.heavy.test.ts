@@ -16,7 +16,9 @@ async function open(policy: SharedLimiterOptions): Promise<OutageRig> {
   await network.started();
   const client = await network.client('client');
   return {
-    limiter: await network.run(openRateLimiter(client, 'api', policy)),
+    limiter: await network.run(
+      openRateLimiter(client, 'api', { ...policy, whenUnavailable: 'local' }),
+    ),
     run: (call) => network.run(call),
     stall: () => network.world.pause('a'),
     resume: () => network.world.resume('a'),

@@ -2,11 +2,14 @@ import { expect, it } from 'vitest';
 import { openRateLimiter } from '../../src/services.ts';
 import { exactly, Network, THREE } from './network.ts';
 
-it("a silent link to the leader costs a client's rate limiter one decision", async () => {
+it.each([
+  ['no decision', {}, 'fulfilled'],
+  ['one decision, if it has a timeout', { timeoutMs: 1_000 }, 'rejected'],
+])("a silent link to the leader costs a client's rate limiter %s", async (_, timeout, first) => {
   await using network = new Network(THREE, undefined, { network: { detect: exactly(60_000) } });
   await network.started();
   const client = await network.client('client');
-  const options = { limit: 1_000, windowMs: 1_000, whenUnavailable: 'deny' } as const;
+  const options = { limit: 1_000, windowMs: 1_000, ...timeout };
   const limiter = await network.run(openRateLimiter(client, 'api', options));
   await network.run(limiter.decide('key'));
 
@@ -17,5 +20,5 @@ it("a silent link to the leader costs a client's rate limiter one decision", asy
     outcomes.push(settled.status);
     await network.world.runFor(1_500);
   }
-  expect(outcomes).toEqual(['rejected', 'fulfilled', 'fulfilled']);
+  expect(outcomes).toEqual([first, 'fulfilled', 'fulfilled']);
 });

@@ -16,7 +16,13 @@ async function open(environment: NodeEnvironment) {
   const cluster = await openSimulated(environment, { raft, members });
   const ports = { clock, random, transport: cluster.transport, view: cluster.ring };
   const cache = new ClusterCache<number>({ ...ports, maxEntries: 100 });
-  const limiter = new DistributedLimiter({ ...ports, limit: 100, per: 'second', leaseMs: 2_000 });
+  const limiter = new DistributedLimiter({
+    name: 'api',
+    ...ports,
+    limit: 100,
+    per: 'second',
+    leaseMs: 2_000,
+  });
   return { cluster, cache, limiter };
 }
 

@@ -108,6 +108,37 @@ describe('a rate limiter', () => {
     expect(client.status()).toEqual({ problem: undefined, allowedAlone: 0 });
   });
 
+  it('waits for the next leader, which knows what each key has used under any limit', async () => {
+    await using cluster = new SimulatedCluster({ options });
+    const [leader, , client] = await processesOf(cluster);
+    const limiter = await cluster.run(openRateLimiter(client, 'api', POLICY));
+    const decide = (key: string, limit: number, cost: number) =>
+      cluster.run(limiter.decide(key, { limit, cost }));
+    await decide('ada', 3, 3);
+    expect(await decide('ada', 8, 4)).toMatchObject({ allowed: true, remaining: 1 });
+    expect(await decide('ada', 5, 1)).toMatchObject({ allowed: false });
+    // Bob's bucket refills at his new limit from here on, also on the followers.
+    await decide('bob', 1, 1);
+    await decide('bob', 3_600_000, 400);
+
+    await cluster.world.runFor(500);
+    cluster.world.crash(leader.self);
+    expect(await decide('ada', 8, 1)).toMatchObject({ allowed: true, remaining: 0 });
+    expect(await decide('bob', 1, 1)).toMatchObject({ allowed: true });
+    expect(limiter.status()).toEqual({ problem: undefined, allowedAlone: 0 });
+  });
+
+  it('shares the blocks of a name between its periods, but not the counts', async () => {
+    await using cluster = new SimulatedCluster({ options });
+    const [, member, client] = await processesOf(cluster);
+    const hourly = await cluster.run(openRateLimiter(member, 'api', POLICY));
+    const daily = await cluster.run(openRateLimiter(client, 'api', { limit: 10, per: 'day' }));
+    await cluster.run(hourly.decide('ada', 10));
+    await cluster.run(hourly.block('bob', 60_000));
+    expect((await cluster.run(daily.decide('ada', 10))).allowed).toBe(true);
+    expect((await cluster.run(daily.decide('bob'))).allowed).toBe(false);
+  });
+
   it('starts no block while a request of another process may yet be refunded', async () => {
     await using cluster = new SimulatedCluster({ options });
     const [, member, client] = await processesOf(cluster);
@@ -123,10 +154,10 @@ describe('a rate limiter', () => {
   it('uses its fallback without a leader, and only until there is one', async () => {
     await using cluster = new SimulatedCluster({ options });
     const [, , client] = await processesOf(cluster);
-    const local = await cluster.run(openRateLimiter(client, 'api', POLICY));
-    const strict = await cluster.run(
-      openRateLimiter(client, 'api', { ...POLICY, whenUnavailable: 'deny' }),
+    const local = await cluster.run(
+      openRateLimiter(client, 'api', { ...POLICY, whenUnavailable: 'local' }),
     );
+    const strict = await cluster.run(openRateLimiter(client, 'api', POLICY));
     cluster.world.partition([['a'], ['b'], ['c', 'x']]);
     await cluster.world.runFor(3_000);
     expect((await cluster.run(local.decide('ada'))).allowed).toBe(true);

@@ -20,6 +20,7 @@ async function openMember(environment: NodeEnvironment): Promise<Member> {
     cluster,
     cache: new ClusterCache({ ...common, maxEntries: 100, view: () => cluster.ring() }),
     limiter: new DistributedLimiter({
+      name: 'api',
       ...common,
       limit: 30,
       windowMs: 3_600_000,

@@ -2,6 +2,7 @@
 import { argument, isPromise, validator } from '@ds/internal';
 import { invokeAsync } from '../invoke-callback.ts';
 import type { AsyncLimiter } from '../limiter.ts';
+import { isOwnLimiter } from '../next-quota.ts';
 import { type RateLimiterOptions, readPolicy } from '../policy.ts';
 import { RateLimiter } from '../rate-limiter.ts';
 
@@ -10,7 +11,8 @@ export type Limit = RateLimiterOptions | AsyncLimiter;
 
 /**
  * A limit, or a function that chooses one per request. Equal options share one limiter. Each of up
- * to 1,000 different limits has its own counts.
+ * to 1,000 different limits has its own counts. To keep a key's counts when its limit changes, use
+ * the middleware's option `limit` instead.
  */
 export type RequestLimit<Request> = Limit | ((request: Request) => Limit | PromiseLike<Limit>);
 
@@ -25,6 +27,10 @@ const LIMITER = validator<AsyncLimiter>(
 const REFUNDING = validator<AsyncLimiter>(
   "a limiter with refund(), which the option 'count' needs",
   (value) => typeof (value as { refund?: unknown }).refund === 'function',
+);
+const CHANGEABLE = validator<AsyncLimiter>(
+  "a limiter of @ds/ratelimit, which the option 'limit' needs",
+  (value) => isOwnLimiter(value as AsyncLimiter),
 );
 const LIMIT = validator<Limit>(
   'the options of a RateLimiter, or a limiter',
@@ -41,10 +47,11 @@ export function isLimiter(limit: unknown): limit is AsyncLimiter {
 export function chooseLimiter<Request>(
   who: string,
   limit: RequestLimit<Request>,
-  mustRefund: boolean,
+  { mustRefund, mustTakeLimit }: { mustRefund: boolean; mustTakeLimit: boolean },
 ): (request: Request) => AsyncLimiter | Promise<AsyncLimiter> {
   const checked = (limiter: AsyncLimiter): AsyncLimiter => {
     argument(`${who}: the limit`, limiter, LIMITER);
+    if (mustTakeLimit) argument(`${who}: the limit`, limiter, CHANGEABLE);
     return mustRefund ? argument(`${who}: the limit`, limiter, REFUNDING) : limiter;
   };
 
@@ -58,7 +65,7 @@ export function chooseLimiter<Request>(
   const limiterOf = (chosen: Limit): AsyncLimiter => {
     if (isLimiter(chosen)) return checked(chosen);
     const policy = readPolicy(chosen, `${who}: the result of limit()`);
-    const id = `${chosen.algorithm ?? 'token-bucket'} ${Object.values(policy)} ${chosen.blockMs}`;
+    const id = `${chosen.algorithm ?? 'token-bucket'} ${[policy.limit, policy.burst, policy.window, policy.ticksPerMs, policy.blockMs]}`;
     if (!created.has(id)) {
       if (created.size === MAX_POLICIES) {
         throw new RangeError(

@@ -88,12 +88,12 @@ export class ExpressStore {
   /** Clears the counts of all keys. */
   resetAll(): void {
     const window = this.#windowMs;
-    this.#counts = new FixedWindow({ limit: 1, burst: 1, window, ticksPerMs: 1 });
+    this.#counts = new FixedWindow({ window, ticksPerMs: 1 });
     this.#slots = new Slots(this.#counts, this.#maxKeys);
   }
 
   #info(slot: number, now: number): { totalHits: number; resetTime: Date } {
-    const { resetAfterMs } = this.#counts.decide(slot, now, 1, false);
+    const { resetAfterMs } = this.#counts.decide(slot, now, 1, false, { limit: 1, burst: 1 });
     const resetTime = new Date(this.#clock.now() + resetAfterMs);
     return { totalHits: this.#counts.used(slot, now), resetTime };
   }

@@ -58,6 +58,21 @@ export async function finishInRequest(
   else await work;
 }
 
+/** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
+const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
+
+/**
+ * Some handlers respond by throwing: `redirect()` and `notFound()` of Next.js throw an error that
+ * has their status, and other routers throw the `Response` of a redirect. Rethrows anything else.
+ */
+export function statusOfThrown(thrown: unknown): number {
+  const { digest, status, headers } = Object(thrown);
+  if (status >= 300 && status < 400 && headers?.has?.('location')) return status;
+  const inDigest = typeof digest === 'string' && NEXT_DIGEST.exec(digest)?.[1];
+  if (!inDigest) throw thrown;
+  return Number(inDigest);
+}
+
 function statusOfResult(response: Response | undefined): number {
   // `Response.error()` has the status 0.
   return response ? response.status || 500 : 200;

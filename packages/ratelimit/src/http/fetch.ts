@@ -1,7 +1,7 @@
 /** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 
 import type { RequestLimit } from './choose-limiter.ts';
-import { finishInRequest, type Handler, wrapHandler } from './fetch-handler.ts';
+import { finishInRequest, type Handler, statusOfThrown, wrapHandler } from './fetch-handler.ts';
 import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
 import type { HonoFields, WithFields } from './request-types.ts';
 
@@ -19,10 +19,9 @@ export function rateLimitFetch<Rest extends unknown[], HostRequest extends Reque
   return wrapHandler('rateLimitFetch', handler, async (request, serve, rest) => {
     const verdict = await decide(request);
     if (verdict.refusal) return verdict;
-    // Even a thrown redirect is a failure, because a login may throw one after a wrong password.
     let status = 500;
     try {
-      status = await serve();
+      status = await serve().catch(statusOfThrown);
     } finally {
       if (verdict.onResponse) await finishInRequest(verdict.onResponse(status), rest);
     }

@@ -9,6 +9,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import { argument, setOutageTimer } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
+import type { CallOptions } from '../call-options.ts';
 import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 import { type Reservation, reserve, SEND_ANYWAY } from '../reservations.ts';
@@ -37,12 +38,12 @@ export class GuardedLimiter {
   decide(
     limiter: AsyncLimiter,
     key: string,
-    cost: number,
+    cost: number | CallOptions,
     mayBeRefunded: boolean,
   ): Reservation | undefined | Promise<Reservation | undefined> {
     let answer: ReturnType<AsyncLimiter['decide']>;
     try {
-      answer = mayBeRefunded ? reserve(limiter, key, cost) : limiter.decide(key, cost);
+      answer = mayBeRefunded ? reserve(limiter, key, cost) : limiter.decide(key, cost as number);
     } catch (error) {
       return this.#unavailable(error);
     }
@@ -56,9 +57,9 @@ export class GuardedLimiter {
   }
 
   /** Never rejects or retries, so the limit is not exceeded. The request may stay counted. */
-  async refund(limiter: RefundingLimiter, key: string, cost: number): Promise<void> {
+  async refund(limiter: RefundingLimiter, key: string, cost: number | CallOptions): Promise<void> {
     try {
-      await this.#finish(limiter.refund(key, cost));
+      await this.#finish(limiter.refund(key, cost as number));
     } catch (error) {
       Object(error)[SEND_ANYWAY]?.();
       this.#unavailable(error);

@@ -114,11 +114,11 @@ function denial(retryAfterMs: number, resetAfterMs = retryAfterMs): Decision {
  * 0.
  */
 const DECIDE = `
-local function decide(key, state, limit, how)
+local function decide(key, state, _, how)
   if how == 'look' then return 0 end
   local ttl, blockMs = string.match(how, '^hit:(%d+):(%d+)')
   ttl, blockMs = tonumber(ttl), tonumber(blockMs)
-  local blocked = state and #state == 8 and blockOf(state) or 0
+  local blocked = state and #state == 8 and unpackTo('>d', state) - now or 0
   if blocked > 0 then return { 0, 0, blocked, blocked } end
   local total, groups, last = 0, '', now
   if state and #state > 8 and #state % 16 == 8 then
@@ -154,10 +154,10 @@ local function decide(key, state, limit, how)
     or { 1, limit - total - 1, 0, last - now }
 end`;
 
-export const HIT_LOG_SCRIPT: string = /* @__PURE__ */ scriptOf({ ticksPerMs: 1 }, DECIDE, 0);
+export const HIT_LOG_SCRIPT: string = /* @__PURE__ */ scriptOf({ ticksPerMs: 1 }, DECIDE);
 
 export function stepOf(key: string, { limit, ttlMs, blockMs }: HitPolicy): Step {
-  return { key, change: limit, how: `hit:${ttlMs}:${blockMs}` };
+  return { key, change: 1, how: `hit:${ttlMs}:${blockMs}`, limit, capacity: limit };
 }
 
 export function decisionOf(reply: Reply): Decision {

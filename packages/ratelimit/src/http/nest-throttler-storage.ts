@@ -18,10 +18,10 @@ import { FallbackLimiter, WHEN_UNAVAILABLE } from '../fallback.ts';
 import type { Decision } from '../limiter.ts';
 import { isErrorReply, ScriptRunner } from '../redis/client.ts';
 import {
+  defaultTimeoutMs,
   REDIS_CLIENT,
   RETRY_MS,
   type RedisLimiterOptions,
-  TIMEOUT_MS,
   UNAVAILABLE,
 } from '../redis/redis-limiter.ts';
 import { ServerHealth } from '../redis/server-health.ts';
@@ -131,9 +131,12 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
   if (client === undefined) return (key, policy) => local.decide(key, policy);
 
   const name = argument('NestThrottlerStorage: with a client, name', options.name, LIMITER_NAME);
-  const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
+  const { whenUnavailable = 'deny', timeoutMs = defaultTimeoutMs(whenUnavailable) } = options;
   const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS, isErrorReply);
-  const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));
+  const script = new ScriptRunner(
+    { client, guard, health: new ServerHealth(clock) },
+    HIT_LOG_SCRIPT,
+  );
   const fallback = new FallbackLimiter(
     whenUnavailable,
     { clock, maxKeys },

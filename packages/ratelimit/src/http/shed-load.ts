@@ -10,7 +10,7 @@ import { admitRequest, type ShedOptions } from './admit-request.ts';
 import type { IncomingRequest } from './client-address.ts';
 import type { FastifyReply, FastifyRequest } from './fastify.ts';
 import type { HonoContext } from './fetch.ts';
-import { type Handler, wrapHandler } from './fetch-handler.ts';
+import { type Handler, statusOfThrown, wrapHandler } from './fetch-handler.ts';
 import type { NodeMiddleware, OutgoingResponse } from './node.ts';
 import { type ClosingResponse, requestEnd } from './request-end.ts';
 import type { FastifyFields, HonoFields, NodeFields, WithFields } from './request-types.ts';
@@ -102,17 +102,6 @@ export function shedLoadFetch<Rest extends unknown[], HostRequest extends Reques
     const served = await admit(request, work, (status) => status, request.signal);
     return 'shed' in served ? served.shed : undefined;
   });
-}
-
-/** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
-const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
-
-/** `redirect()` and `notFound()` of Next.js throw their status, which is no sign of overload. */
-function statusOfThrown(thrown: unknown): number {
-  const { digest } = Object(thrown);
-  const status = typeof digest === 'string' && NEXT_DIGEST.exec(digest)?.[1];
-  if (!status) throw thrown;
-  return Number(status);
 }
 
 /** As in `app.use(shedLoadHono({ limit: 'adaptive' }))`. */

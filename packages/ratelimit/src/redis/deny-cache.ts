@@ -7,10 +7,12 @@
  */
 const TRUSTED_MS = 1_000;
 
-interface Denial {
-  /** When the next token is due. */
-  readonly tokenAtMs: number;
-  readonly trustedUntilMs: number;
+/** The state of a bucket that has denied a request. It does not depend on the limit of that request. */
+export interface Denial {
+  /** When the denied request was sent. */
+  readonly askedAtMs: number;
+  readonly debt: number;
+  readonly pace: number;
 }
 
 export class DenyCache {
@@ -23,24 +25,22 @@ export class DenyCache {
     this.#maxKeys = maxKeys;
   }
 
-  /** Time until `key` has a token, or 0 if the server must be consulted. */
-  emptyForMs(key: string, nowMs: number): number {
-    if (this.#current.size + this.#previous.size === 0) return 0;
+  /** Returns the key's latest denial, while it is trusted. */
+  get(key: string, nowMs: number): Denial | undefined {
+    if (this.#current.size + this.#previous.size === 0) return undefined;
     const denial = this.#current.get(key) ?? this.#previous.get(key);
-    if (!denial || denial.trustedUntilMs <= nowMs) return 0;
-    return Math.max(0, denial.tokenAtMs - nowMs);
+    return denial && nowMs < denial.askedAtMs + TRUSTED_MS ? denial : undefined;
   }
 
-  /** @param askedAtMs when the denied request was sent */
-  add(key: string, askedAtMs: number, emptyForMs: number): void {
+  add(key: string, denial: Denial): void {
+    const { askedAtMs } = denial;
     // Each of the two generations gets half of `maxKeys`.
     if (askedAtMs >= this.#rotateAtMs || 2 * this.#current.size >= this.#maxKeys) {
       this.#previous = this.#current;
       this.#current = new Map();
       this.#rotateAtMs = askedAtMs + TRUSTED_MS;
     }
-    const tokenAtMs = askedAtMs + emptyForMs;
-    this.#current.set(key, { tokenAtMs, trustedUntilMs: askedAtMs + TRUSTED_MS });
+    this.#current.set(key, denial);
   }
 
   forget(key: string): void {

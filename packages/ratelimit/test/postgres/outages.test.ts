@@ -117,7 +117,14 @@ describeWithPostgres('outages of PostgreSQL', () => {
     const onProblem = () => {};
     return {
       pool,
-      limiter: await openPostgresLimiter({ onProblem, ...options, name, pool: tracked, clock }),
+      limiter: await openPostgresLimiter({
+        onProblem,
+        whenUnavailable: 'local',
+        ...options,
+        name,
+        pool: tracked,
+        clock,
+      }),
       stall: () => change(true),
       resume: () => change(false),
       async pass(ms: number) {
@@ -177,6 +184,7 @@ describeWithPostgres('outages of PostgreSQL', () => {
     const [clock, pool] = [new ManualClock(), database.pool({ max })];
     const limiter = await openPostgresLimiter({
       ...POLICY,
+      whenUnavailable: 'local',
       name: 'api',
       pool,
       clock,
@@ -209,7 +217,13 @@ describeWithPostgres('outages of PostgreSQL', () => {
     async (state) => {
       const name = `blocked while ${state}`;
       const options = { ...POLICY, name, clock: new ManualClock(), onProblem() {} };
-      const open = () => openPostgresLimiter({ ...options, blockMs: 1e9, pool: database.pool() });
+      const open = () =>
+        openPostgresLimiter({
+          ...options,
+          whenUnavailable: 'local',
+          blockMs: 1e9,
+          pool: database.pool(),
+        });
       await (await open()).block('ada', 1e9);
       await FAULTS[state].begin();
       onTestFinished(async () => void (await FAULTS[state].end()));
@@ -271,7 +285,7 @@ describeWithPostgres('outages of PostgreSQL', () => {
     const options = { ...POLICY, pool: { connect }, clock, onProblem() {} };
     const names = Array.from({ length: count }, () => `tenant ${++limiters}`);
     const tenants = await Promise.all(
-      names.map((name) => openPostgresLimiter({ ...options, name })),
+      names.map((name) => openPostgresLimiter({ whenUnavailable: 'local', ...options, name })),
     );
 
     async function decideAll() {

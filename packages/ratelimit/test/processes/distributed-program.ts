@@ -14,6 +14,7 @@ const transport = await openWebSocketTransport({
   key: new Uint8Array(32).fill(7),
 });
 const limiter = new DistributedLimiter({
+  name: 'api',
   limit: Number(limit),
   per: 'second',
   transport,

@@ -10,7 +10,13 @@ import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance
 import { FakeCluster, promptly } from './fake-cluster.ts';
 
 const DAY_MS = 86_400_000;
-const POLICY = { name: 'api', limit: 3, per: 'day', timeoutMs: 60_000 } as const;
+const POLICY = {
+  name: 'api',
+  limit: 3,
+  per: 'day',
+  timeoutMs: 60_000,
+  whenUnavailable: 'local',
+} as const;
 const UNAVAILABLE = { code: 'RATELIMIT_UNAVAILABLE' };
 
 /** Opens a limiter in a worker that has no connection yet. */

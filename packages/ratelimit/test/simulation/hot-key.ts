@@ -23,7 +23,7 @@ export async function askAll(demand: number): Promise<{
     world.addNode(id, ({ transport, clock, random }) => {
       const ownerOf = () => ({ node: 'a', epoch: 1 });
       const options = { limit, per: 'second', transport, clock, random, ownerOf } as const;
-      const limiter = new DistributedLimiter({ ...options, whenUnavailable: 'deny' });
+      const limiter = new DistributedLimiter({ name: 'api', ...options, whenUnavailable: 'deny' });
       limiters.push(limiter);
       let asked = 0;
       const ask = (): void => {

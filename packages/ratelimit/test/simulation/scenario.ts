@@ -149,6 +149,7 @@ class Group {
   #open({ clock, transport, random, self }: NodeEnvironment): DistributedLimiter {
     const { limit, windowMs, burst, newOwner } = this.#story.rule;
     const limiter = new DistributedLimiter({
+      name: 'api',
       limit,
       windowMs,
       burst,

@@ -8,14 +8,15 @@ import {
 } from '../../src/leases/messages.ts';
 import { RoundTrips } from '../../src/leases/round-trips.ts';
 
+const RATE = { limit: 10, burst: 10 };
 const LEASE_MS = 100;
 const LATE_MS = REMEMBERED_LEASES * LEASE_MS;
 
 function startClient() {
-  const policy = { burst: 10, refillPerMs: 0.001, leaseMs: LEASE_MS };
+  const policy = { windowMs: 10_000, startsEmpty: false, leaseMs: LEASE_MS };
   const client = new LeaseClient({ ...policy, session: 1, roundTrips: new RoundTrips() });
   const ask = (key: string, owner = 'a', cost = 1): LeaseRequest =>
-    client.request(key, { node: owner, epoch: 1 }, cost, cost, 0);
+    client.request(key, { node: owner, epoch: 1 }, RATE, cost, cost, 0);
   return { client, ask };
 }
 
@@ -38,7 +39,7 @@ it('a late lease is returned once, and admits no call', () => {
   const late = grant(ask('ada'));
   expect(client.receive(late, 'a', LATE_MS)).toBe('surplus');
   expect(client.receive(late, 'a', LATE_MS)).toBe('ignored');
-  expect(client.decide('ada', 1, LATE_MS)).toBeUndefined();
+  expect(client.decide('ada', 1, RATE, LATE_MS)).toBeUndefined();
 });
 
 it('nothing is returned for a late response of another owner or key, or without tokens', () => {
@@ -55,7 +56,7 @@ it('a late duplicate of a spent lease is not returned', () => {
   const response = grant(ask('ada'));
   client.repeatTo('a');
   expect(client.receive(response, 'a', 1)).toBe('accepted');
-  expect(client.decide('ada', 1, 1)).toMatchObject({ allowed: true });
+  expect(client.decide('ada', 1, RATE, 1)).toMatchObject({ allowed: true });
   expect(client.receive(response, 'a', LATE_MS)).toBe('ignored');
 });
 

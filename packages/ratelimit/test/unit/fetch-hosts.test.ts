@@ -52,12 +52,17 @@ describe.each([
     throw thrown;
   };
 
-  it.each(['all', 'failed', 'successful'] as const)('as a failure for count %s', async (count) => {
-    const limiter = new RateLimiter(POLICY);
-    const serve = rateLimitFetch(handler, limiter, { ...FAILED, count });
-    await expect(serve(REQUEST)).rejects.toBe(thrown);
-    expect(limiter.peek('ada').allowed).toBe(count === 'successful');
-  });
+  it.each(['all', 'failed', 'successful'] as const)(
+    `as a ${digest === REDIRECT ? 'success' : 'failure'} for count %s`,
+    async (count) => {
+      const limiter = new RateLimiter(POLICY);
+      const serve = rateLimitFetch(handler, limiter, { ...FAILED, count });
+      await expect(serve(REQUEST)).rejects.toBe(thrown);
+      expect(limiter.peek('ada').allowed).toBe(
+        count === (digest === REDIRECT ? 'failed' : 'successful'),
+      );
+    },
+  );
 
   it(`as a failure for load shedding: ${isRealError}`, async () => {
     const limiter = new ConcurrencyLimiter({ limit: 1 });
@@ -65,6 +70,17 @@ describe.each([
     await expect(shedLoadFetch(handler, limiter)(REQUEST)).rejects.toBe(thrown);
     expect(run.mock.settledResults[0]!.type).toBe(isRealError ? 'rejected' : 'fulfilled');
   });
+});
+
+it.each([
+  ['redirect', Response.redirect('http://localhost/', 303), true],
+  ['refusal', new Response(null, { status: 401 }), false],
+  ['error with a status', Object.assign(new Error('upstream'), { status: 302 }), false],
+])('a thrown %s is a success only if it redirects', async (_, thrown, isSuccess) => {
+  const limiter = new RateLimiter(POLICY);
+  const serve = rateLimitFetch(() => Promise.reject(thrown), limiter, FAILED);
+  await expect(serve(REQUEST)).rejects.toBe(thrown);
+  expect(limiter.peek('ada').allowed).toBe(isSuccess);
 });
 
 it('a login that refunds before it throws a redirect is not limited', async () => {

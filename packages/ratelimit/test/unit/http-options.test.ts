@@ -15,6 +15,7 @@ import {
 } from '../../src/http.ts';
 import { RateLimiter } from '../../src/index.ts';
 import { nextTokenMs } from '../../src/next-quota.ts';
+import { readPolicy } from '../../src/policy.ts';
 import { closing, listen, listenFetch } from '../servers.ts';
 
 const limit = { limit: 2, per: 'hour' } as const;
@@ -161,12 +162,13 @@ it('counting by outcome requires a limiter that can refund', () => {
 
 it('the time until the next token follows from a decision', () => {
   const clock = new ManualClock();
-  const limiter = new RateLimiter({ limit: 6, per: 'minute', burst: 4, clock });
+  const options = { limit: 6, per: 'minute', burst: 4, clock } as const;
+  const limiter = new RateLimiter(options);
   for (const ms of [0, 3_000, 0, 9_000, 1, 500]) {
     clock.advance(ms);
     const decision = limiter.decide('a');
     const { retryAfterMs } = limiter.peek('a', decision.remaining + 1);
-    expect(nextTokenMs(limiter.policy, 4)('a', decision)).toBe(retryAfterMs);
+    expect(nextTokenMs(readPolicy(options))('a', decision, 1)).toBe(retryAfterMs);
   }
 });
 

@@ -10,7 +10,7 @@ async function twoNodes(limit: number, per: 'second' | 'hour') {
   const view = { epoch: 1, nodes: ['a'], ownerOf: () => ({ node: 'a' }) };
   const [a, b] = ['a', 'b'].map((id) =>
     world.addNode(id, ({ transport, clock, random }) => {
-      return new DistributedLimiter({ limit, per, view, transport, clock, random });
+      return new DistributedLimiter({ name: 'api', limit, per, view, transport, clock, random });
     }),
   );
   await world.runFor(100);

@@ -1,4 +1,6 @@
+import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
+import { DistributedLimiter } from '../../src/distributed.ts';
 import { NestThrottlerStorage } from '../../src/nestjs.ts';
 import { openPostgresLimiter } from '../../src/postgres.ts';
 import { connectLimiter } from '../../src/processes.ts';
@@ -14,6 +16,12 @@ it.each(
     NestThrottlerStorage: async () => new NestThrottlerStorage({ client }),
     openPostgresLimiter: () =>
       openPostgresLimiter({ ...POLICY, pool: { connect: unused } } as never),
+    DistributedLimiter: async () =>
+      new DistributedLimiter({
+        ...POLICY,
+        transport: new MemoryNetwork().join('a'),
+        view: unused,
+      } as never),
     connectLimiter: () => connectLimiter(POLICY as never),
   }),
 )('%s shares no counts without a name', async (_, open) => {

@@ -14,6 +14,7 @@ it.each([500, 2_000])(
         const ownerOf = () => ({ node: 'a', epoch: 1 });
         const policy = { limit: 500, burst: 50, per: 'second', whenUnavailable: 'deny' } as const;
         const limiter = new DistributedLimiter({
+          name: 'api',
           transport,
           clock,
           random,

@@ -130,7 +130,9 @@ describe('a quota', () => {
         if (name === 'write') {
           return (...call: Parameters<KeyValueStore['write']>) =>
             new Promise<void>((resolve) => {
-              save = () => resolve(target.write(...call));
+              const written = target.write(...call);
+              if (call[1]?.durable) save = () => resolve(written);
+              else resolve(written);
             });
         }
         const value = Reflect.get(target, name, target);
@@ -179,6 +181,38 @@ describe('a quota', () => {
       clock.advance(DAY_MS);
       expect(quota.decide('a').allowed).toBe(true);
     });
+  });
+
+  it('its period also passes while the host is suspended', async () => {
+    const store = new MemoryStore();
+    const { quota, clock } = life(store, 5 * DAY_MS);
+    quota.decide('a', 10);
+    clock.setWall(6 * DAY_MS);
+    clock.advance(1);
+    expect(quota.decide('a', 10).allowed).toBe(true);
+    await quota.close();
+    // The second period began after the suspend, also for the next process.
+    expect(life(store, 6.5 * DAY_MS).quota.peek('a').allowed).toBe(false);
+  });
+
+  it('is shared by processes that end without closing it', () => {
+    const store = new MemoryStore();
+    const allowed = [1, 2, 3, 4, 5].map(
+      (run) => life(store, run * 1_000, 3).quota.decide('a').allowed,
+    );
+    expect(allowed).toEqual([true, true, true, false, false]);
+  });
+
+  it('counts what a key has used against the limit of each call', () => {
+    const { quota } = life(new MemoryStore(), 0);
+    expect(quota.decide('a', { limit: 50, cost: 30 })).toMatchObject({
+      allowed: true,
+      remaining: 20,
+    });
+    expect(quota.peek('a')).toMatchObject({ allowed: false, remaining: 0 });
+    quota.refund('a', { limit: 50, cost: 25 });
+    expect(quota.decide('a', { limit: 6 })).toMatchObject({ allowed: true, remaining: 0 });
+    expect(() => quota.decide('a', { limit: 6, burst: 9 } as never)).toThrow('burst');
   });
 
   it('needs a unique name within its store', async () => {
