@@ -15,6 +15,7 @@ import { type Subject, subjects } from './classic/subjects.ts';
 import { documentKind } from './document/document-kind.ts';
 import { documentBugs } from './document/planted-bugs.ts';
 import { reducerBugs } from './generated/reducer-bugs.ts';
+import { tableBugs } from './generated/table-bugs.ts';
 import { otBugs } from './ot/planted-bugs.ts';
 import { saveBugs } from './save/planted-bugs.ts';
 import { journalRoomBugs } from './simulation/journal-room-bugs.ts';
@@ -390,6 +391,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...documentBugs,
   ...reducerBugs,
   ...saveBugs,
+  ...tableBugs,
   ...[...otBugs, ...journalRoomBugs].map((bug) => ({ ...bug, kind: textKind })),
   {
     name: 'a room acknowledges a change before it is durable',

@@ -1,7 +1,7 @@
 /**
- * The long simulation: `npm run soak -- crdt`. Each seed is one run of every type, one generated schema
- * and one generated editor session. `--scenario schemas` or `editors` runs only one of the last two, and
- * `--scenario reducers` compares `assign` with the drafts.
+ * The long simulation: `npm run soak -- crdt`. Each seed is one run of every type, one generated schema,
+ * one editor session and one history of a table. `--scenario schemas`, `editors` or `tables` runs only one
+ * of the last three, and `--scenario reducers` compares `assign` with the drafts.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { subjects } from './classic/subjects.ts';
@@ -9,6 +9,7 @@ import { documentKind } from './document/document-kind.ts';
 import { differenceIn } from './document/histories.ts';
 import { runSchema } from './generated/any-schema.ts';
 import { runAnyStates } from './generated/any-state.ts';
+import { runTables } from './generated/current-tables.ts';
 import { runEditors } from './generated/editor-session.ts';
 import { runListTwins } from './generated/list-twins.ts';
 import { runTwins, STYLES } from './generated/reducer-twins.ts';
@@ -21,7 +22,7 @@ import { undoAlone, undoAmongOthers } from './text/undo-histories.ts';
 /** The number of undo histories per seed, with one user and with several. */
 const HISTORIES = 10;
 
-export const scenarios: readonly string[] = ['schemas', 'editors', 'reducers'];
+export const scenarios: readonly string[] = ['schemas', 'editors', 'tables', 'reducers'];
 
 async function runReducers(seed: number): Promise<Record<string, number>> {
   runAnyStates(seed);
@@ -32,6 +33,7 @@ async function runReducers(seed: number): Promise<Record<string, number>> {
 
 export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
   if (only === 'reducers') return soak(options, runReducers);
+  if (only === 'tables') return soak(options, runTables);
   if (only !== undefined) return soak(options, only === 'schemas' ? runSchema : runEditors);
 
   const kinds = [
@@ -55,6 +57,7 @@ export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
     covered.otCommits = (await runOt(seed)).commits;
     covered.editsOfSchemas = (await runSchema(seed)).edits;
     covered.dragsInEditors = (await runEditors(seed)).drag ?? 0;
+    covered.mergesOfCells = (await runTables(seed)).mergeRight ?? 0;
     for (const kind of kinds) {
       const { changes, crashes, partitions, events, forgotten } = await runConvergence(kind, seed);
       for (const [name, count] of Object.entries({

@@ -2,8 +2,10 @@
 import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
 import { runSchema } from './any-schema.ts';
+import { runTables } from './current-tables.ts';
 import { runEditors } from './editor-session.ts';
 import { runOlderEditor } from './older-editor.ts';
+import { DRAFT_COMMANDS, EDITOR_COMMANDS } from './table-commands.ts';
 
 function reaches(...names: readonly string[]) {
   return (runs: readonly Record<string, number>[]): void =>
@@ -55,6 +57,16 @@ simulation(
   'an editor with an older schema destroys no unknown node, whatever another edits meanwhile',
   { seeds: 200, evidence: reaches('stored', 'refused') },
   (seed) => runOlderEditor(seed),
+);
+
+simulation(
+  'concurrent edits of a table misplace, lose and repeat no value',
+  {
+    seeds: 2_000,
+    minSeeds: 200,
+    evidence: reaches('undo', ...Object.keys({ ...EDITOR_COMMANDS, ...DRAFT_COMMANDS })),
+  },
+  runTables,
 );
 
 it.each([

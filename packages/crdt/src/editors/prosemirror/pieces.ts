@@ -11,16 +11,18 @@ import type { Span } from '../../document/fields/spans.ts';
 import type { Container, Item } from '../../document/state/contents.ts';
 import type { State } from '../../document/state/state.ts';
 import type { Plain } from '../../encoding/plain.ts';
-import { takeSlot } from './block-tree.ts';
+import { takeMark } from './block-tree.ts';
 import { liveMarks } from './live-marks.ts';
 import {
   AFTER_KEY,
   addressAt,
   CLOSE,
+  CONTAINER_MARK,
   deletedKey,
   FIRST,
   idOf,
   LAST,
+  MOVE_MARK,
   OPEN,
   type PlacedMark,
   registerOf,
@@ -37,6 +39,8 @@ export interface Piece extends Span {
   readonly index: number;
   /** The id of the slot that the piece was moved to, if any. */
   readonly slot: Plain | undefined;
+  /** The id of the container to which the piece belongs if its line has no record. */
+  readonly container: Plain | undefined;
   /** Of the last piece of a moved range: its slot, after which the next block must be inserted. */
   after?: Piece;
 }
@@ -46,7 +50,7 @@ interface StoredField {
   readonly pieces: Piece[];
   /** Every item of the stored tree, with its parent item. */
   readonly treeParents: Map<Item, Item | undefined>;
-  /** The marks of each strand. */
+  /** The marks of each strand that can affect a line with both delimiters. */
   readonly marks: Map<Container, readonly PlacedMark[]>;
 }
 
@@ -84,7 +88,11 @@ function readStrand(state: State, strand: Strand, field: StoredField, kind?: 'le
   const text = textIn(state, strand);
   if (text === undefined && kind !== 'leaf') return;
   const marks = text ? liveMarks(state, text) : [];
-  if (text) field.marks.set(text, marks);
+  if (text)
+    field.marks.set(
+      text,
+      marks.filter(({ mark }) => mark.name !== CONTAINER_MARK),
+    );
 
   const has = (delimiter: number): boolean =>
     kind === 'leaf' && !registerOf(state, strand.item, deletedKey(delimiter));
@@ -93,9 +101,11 @@ function readStrand(state: State, strand: Strand, field: StoredField, kind?: 'le
 
   let index = has(FIRST) ? -1 : 0;
   for (const span of splitByMarks(characters, index, marks)) {
-    const slot = takeSlot(span);
+    const slot = takeMark(span, MOVE_MARK);
+    const container = takeMark(span, CONTAINER_MARK);
     for (const part of span.text.split(/([\uFDD0-\uFDD2])/)) {
-      if (part !== '') field.pieces.push({ text: part, marks: span.marks, strand, index, slot });
+      if (part !== '')
+        field.pieces.push({ text: part, marks: span.marks, strand, index, slot, container });
       index += part.length;
     }
   }

@@ -1,0 +1,50 @@
+/** Planted bugs in the keys of tables, which the generated histories must catch. */
+import { type Edit, throwsWithPatch } from '@ds/internal/planted';
+import { documentKind } from '../document/document-kind.ts';
+import type { PlantedBug } from '../planted.ts';
+
+const EDITOR = 'packages/crdt/src/editors/prosemirror';
+const HISTORIES = new URL('./current-tables.ts', import.meta.url);
+/** Most histories have no conflict of a given kind, so one attempt runs several. */
+const HISTORIES_PER_SEED = 8;
+
+const PATCHES: Readonly<Record<string, Edit>> = {
+  'a table is shown as it is stored, whatever its keys say': {
+    file: `${EDITOR}/table-grid.ts`,
+    find: 'if (table.grid) continue;',
+    replace: 'continue;',
+  },
+  "a deleted row hides a colleague's text": {
+    file: `${EDITOR}/table-rebuilder.ts`,
+    find: 'if (needed.size > 0)',
+    replace: 'if (false)',
+  },
+  'cells that overlap lose all blocks but those of the first': {
+    file: `${EDITOR}/table-rebuilder.ts`,
+    find: 'filled.some((each) => each !== cell)',
+    replace: 'false',
+  },
+  'a moved row or column keeps its old position': {
+    file: `${EDITOR}/table-writer.ts`,
+    find: 'if (key !== undefined) axis.setPosition(',
+    replace: 'if (false) axis.setPosition(',
+  },
+  "an undo takes away the places of a row's cells": {
+    file: 'packages/crdt/src/document/changes/undo-scope.ts',
+    find: 'of operations.filter(namesCell))',
+    replace: 'of [])',
+  },
+};
+
+export const tableBugs: readonly PlantedBug[] = Object.entries(PATCHES).map(([name, patch]) => {
+  const attempt = throwsWithPatch<typeof import('./current-tables.ts')>(
+    HISTORIES,
+    patch,
+    async ({ runTables }, seed) => {
+      for (let nth = 0; nth < HISTORIES_PER_SEED; nth += 1)
+        await runTables(seed * HISTORIES_PER_SEED + nth);
+      return { events: HISTORIES_PER_SEED };
+    },
+  );
+  return { name, kind: documentKind, judge: async (seed) => (await attempt(seed))?.message };
+});
