@@ -56,16 +56,24 @@ export class BrowserUser {
     return BrowserUser.#open(this.page.context(), { ...this.#options, url: this.page.url() });
   }
 
-  /** The open note, a line each: `[x] bread`, `- tea`, `# To do`. The first is the title. */
+  /**
+   * The open note, a line each: `[x] bread`, `- tea`, `# To do`. The first is the title.
+   * A table has a line for each row: `Ink | 3 | 12`.
+   */
   lines(): Promise<string[]> {
     return this.page.locator('.ProseMirror').evaluate((note) => {
       const signs: Record<string, string> = { task: '[ ] ', bullet: '- ', number: '1. ' };
-      return [...note.children].map((line) => {
-        const words = line.cloneNode(true) as HTMLElement;
-        for (const cursor of words.querySelectorAll('.ProseMirror-otherCursor')) cursor.remove();
+      const copy = note.cloneNode(true) as HTMLElement;
+      for (const cursor of copy.querySelectorAll('.ProseMirror-otherCursor')) cursor.remove();
+      return [...copy.children].flatMap((line) => {
+        if (line instanceof HTMLTableElement) {
+          return [...line.rows].map(({ cells }) =>
+            [...cells].map((cell) => cell.textContent).join(' | '),
+          );
+        }
         const [, kind = ''] = line.className.split(' ');
         const sign = line.classList.contains('done') ? '[x] ' : (signs[kind] ?? '');
-        return sign + words.textContent;
+        return sign + line.textContent;
       });
     });
   }

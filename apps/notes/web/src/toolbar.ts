@@ -1,13 +1,18 @@
-/** The buttons above a note. Each shows whether it applies where the cursor is. */
+/** The buttons above a note, and those below it for a table. Each shows whether it applies where the cursor is. */
+import { isInTable } from 'prosemirror-tables';
 import type { LineKind, MarkName } from '../../src/notebook.ts';
 import { become, toggle } from './editor/commands.ts';
 import type { NoteEditor } from './editor/note-editor.ts';
 import { MARKS } from './editor/note-nodes.ts';
+import { TABLE_COMMANDS } from './editor/tables.ts';
 import { find } from './find.ts';
 
 export class Toolbar {
   readonly #editor: NoteEditor;
-  readonly #buttons = [...find('.tools').querySelectorAll('button')];
+  readonly #tableTools = find('.table-tools');
+  readonly #buttons = [find('.tools'), this.#tableTools].flatMap((bar) => [
+    ...bar.querySelectorAll('button'),
+  ]);
   readonly #closed = new AbortController();
 
   constructor(editor: NoteEditor) {
@@ -22,9 +27,12 @@ export class Toolbar {
 
   show(): void {
     const editor = this.#editor;
+    this.#tableTools.hidden = !editor.can(isInTable);
     for (const button of this.#buttons) {
       const what = button.dataset.do as string;
-      if (what === 'undo') button.disabled = !editor.canUndo;
+      const tableCommand = TABLE_COMMANDS[what];
+      if (tableCommand) button.disabled = !editor.can(tableCommand);
+      else if (what === 'undo') button.disabled = !editor.canUndo;
       else if (what === 'redo') button.disabled = !editor.canRedo;
       else {
         const applies = isMark(what) ? editor.isMarked(what) : editor.kind === what;
@@ -35,12 +43,14 @@ export class Toolbar {
 
   close(): void {
     this.#closed.abort();
+    this.#tableTools.hidden = true;
   }
 
   #do(what: string): void {
     if (what === 'undo') this.#editor.undo();
     else if (what === 'redo') this.#editor.redo();
-    else this.#editor.run(isMark(what) ? toggle(what) : become(what as LineKind));
+    else if (isMark(what)) this.#editor.run(toggle(what));
+    else this.#editor.run(TABLE_COMMANDS[what] ?? become(what as LineKind));
   }
 }
 

@@ -25,15 +25,18 @@ export function become(kind: LineKind): Command {
   return (state, dispatch) => {
     const { $from, $to } = state.selection;
     const [first, last] = [Math.max($from.index(0), 1), $to.index(0)];
-    const chosen = state.doc.children.slice(first, last + 1);
     // In the title, apply the kind to the line that the user writes next.
-    if (chosen.length === 0) return writeBelowTitle(kind)(state, dispatch);
-    const next = chosen.every(({ attrs }) => attrs.kind === kind) ? 'text' : kind;
+    if (last === 0) return writeBelowTitle(kind)(state, dispatch);
+
+    const chosen = [...state.doc.children.entries()]
+      .slice(first, last + 1)
+      .filter(([, { type }]) => type === line);
+    if (chosen.length === 0) return false;
+    const next = chosen.every(([, { attrs }]) => attrs.kind === kind) ? 'text' : kind;
     const change = state.tr;
-    chosen.forEach((_, nth) => {
-      const position = startOf(state.doc, first + nth);
-      change.setNodeMarkup(position, null, { kind: next, done: false });
-    });
+    for (const [index] of chosen) {
+      change.setNodeMarkup(startOf(state.doc, index), null, { kind: next, done: false });
+    }
     dispatch?.(change);
     return true;
   };
@@ -92,21 +95,22 @@ const endList: Command = (state, dispatch) =>
 const removeEmptyAbove: Command = ({ doc, selection, tr }, dispatch) => {
   const { $head, empty } = selection;
   const above = doc.maybeChild($head.index(0) - 1);
-  if (!empty || $head.parentOffset > 0 || above?.type !== line || above.content.size > 0) {
-    return false;
-  }
+  const isAtStart = empty && $head.parent.type === line && $head.parentOffset === 0;
+  if (!isAtStart || above?.type !== line || above.content.size > 0) return false;
   const position = $head.before(1);
   dispatch?.(tr.delete(position - above.nodeSize, position).scrollIntoView());
   return true;
 };
 
 const splitLine = splitBlockAs((node) => {
+  if (node.type === nodes.nodes.cell_line) return { type: node.type };
   const { kind = 'text' } = node.attrs;
   return { type: line, attrs: { kind: kind === 'heading' ? 'text' : kind, done: false } };
 });
 
 const breakLine: Command = ({ selection, tr }, dispatch) => {
-  if (selection.$head.parent.type !== line) return false;
+  const { type } = selection.$head.parent;
+  if (type !== line && type !== nodes.nodes.cell_line) return false;
   dispatch?.(tr.insertText('\n').scrollIntoView());
   return true;
 };

@@ -9,6 +9,7 @@ import { pastingLineBreaks } from './line-breaks.ts';
 import { LineView } from './line-view.ts';
 import { isBlank, isUnwritten, type Note, nodes } from './note-nodes.ts';
 import { fromPlainText, toPlainText } from './plain-text.ts';
+import { editingTables } from './tables.ts';
 import { editingTitle } from './title.ts';
 
 export interface NoteEditorOptions {
@@ -41,6 +42,7 @@ export class NoteEditor {
       ...writing(keys),
       editingTitle,
       pastingLineBreaks,
+      ...editingTables,
       dragging,
       new Plugin({ view: () => ({ update: changed }) }),
     ];
@@ -74,6 +76,10 @@ export class NoteEditor {
   run(command: Command): void {
     command(this.#view.state, this.#view.dispatch, this.#view);
     this.#view.focus();
+  }
+
+  can(command: Command): boolean {
+    return command(this.#view.state);
   }
 
   undo(): void {

@@ -1,7 +1,8 @@
-/** The ProseMirror schema of a note: a title, and lines of several kinds. */
+/** The ProseMirror schema of a note: a title, and then lines of several kinds, and tables. */
 import type { Document } from '@ds/crdt/document';
 import { content } from '@ds/crdt/prosemirror';
 import { type Node, Schema, type TagParseRule } from 'prosemirror-model';
+import { tableNodes } from 'prosemirror-tables';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
 import { safeAddress } from './link-address.ts';
 
@@ -9,9 +10,12 @@ const rule = (tag: string, kind: LineKind): TagParseRule => {
   return { tag, attrs: { kind, done: false }, preserveWhitespace: false };
 };
 
-export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Schema({
+type TablePart = 'table' | 'table_row' | 'table_cell' | 'table_header' | 'cell_line';
+
+export const nodes: Schema<'doc' | 'title' | 'line' | 'text' | TablePart, MarkName> = new Schema({
   nodes: {
-    doc: { content: 'title line+' },
+    // A note ends with a line, so that there is always a place to write below a table.
+    doc: { content: 'title (line | table)* line' },
     title: { content: 'text*', marks: '', whitespace: 'pre', toDOM: () => ['h1', 0] },
     line: {
       content: 'text*',
@@ -37,8 +41,22 @@ export const nodes: Schema<'doc' | 'title' | 'line' | 'text', MarkName> = new Sc
         ...['h1', 'h2', 'h3', 'h4', 'h5', 'h6'].map((tag) => rule(tag, 'heading')),
         rule('p', 'text'),
         rule('div', 'text'),
-        rule('td, th', 'text'),
         { tag: 'pre', preserveWhitespace: 'full' },
+      ],
+    },
+    ...tableNodes({ cellContent: 'cell_line+', cellAttributes: {} }),
+    // The lines of a cell have no kind, and cannot be dragged.
+    cell_line: {
+      content: 'text*',
+      whitespace: 'pre',
+      toDOM: () => ['p', 0],
+      parseDOM: [
+        {
+          tag: 'p, div, li, pre, h1, h2, h3, h4, h5, h6',
+          context: 'table_cell//|table_header//',
+          priority: 60,
+          preserveWhitespace: false,
+        },
       ],
     },
     text: {},

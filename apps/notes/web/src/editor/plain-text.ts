@@ -3,7 +3,15 @@ import { Fragment, type Node, type ResolvedPos, Slice } from 'prosemirror-model'
 import { nodes } from './note-nodes.ts';
 
 export function toPlainText({ content }: Slice): string {
-  return content.textBetween(0, content.size, '\n');
+  return content.content.map(textOf).join(content.firstChild?.isText ? '' : '\n');
+}
+
+/** Tabs separate the cells of a row, as spreadsheets expect. */
+function textOf(node: Node): string {
+  if (node.isText || node.isTextblock) return node.textContent;
+  const isRow = node.type === nodes.nodes.table_row;
+  const parts = node.children.map(textOf);
+  return isRow ? parts.map((cell) => cell.replaceAll('\n', ' ')).join('\t') : parts.join('\n');
 }
 
 /** In a list each line is an item. */
