@@ -116,10 +116,8 @@ export class BrowserUser {
   async moveCursor(...keys: readonly string[]): Promise<void> {
     await this.page.evaluate((ms) => new Promise((done) => setTimeout(done, ms)), FOCUS_MS);
     await this.press(...keys);
-    // ProseMirror reads the selection on an asynchronous event.
-    await this.page.evaluate(
-      () => new Promise((done) => requestAnimationFrame(() => setTimeout(done))),
-    );
+    // ProseMirror reads the selection on this event, which a busy browser fires late.
+    await this.page.evaluate(() => document.dispatchEvent(new Event('selectionchange')));
   }
 
   /** Drags the line with these words to just below another one. */
