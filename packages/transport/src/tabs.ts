@@ -1,2 +1,2 @@
 export type { LocalTransportOptions } from './local/local-transport.ts';
-export { openTabTransport } from './local/tab-medium.ts';
+export { openTabTransport, type TabTransportOptions } from './local/tab-medium.ts';

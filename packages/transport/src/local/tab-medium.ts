@@ -29,16 +29,30 @@
 import { sleep, systemClock } from '@ds/clock';
 import {
   checkOptions,
+  type Fields,
   holdWebLock,
   messageOf,
+  name,
   openSiteSentinel,
   type ReleaseLock,
+  required,
   untilSiteSentinelEnds,
 } from '@ds/internal';
 import { TransportError } from '../errors.ts';
 import type { NodeId, Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
 import { type Address, type Attachment, type Endpoint, idInUse, type Packet } from './medium.ts';
+
+/** The options of {@link openTabTransport}. */
+export interface TabTransportOptions extends LocalTransportOptions {
+  /** Names the network: all nodes of the origin with the same name see each other. */
+  readonly network: string;
+}
+
+const FIELDS: Fields<TabTransportOptions> = {
+  ...LOCAL_FIELDS,
+  network: /* @__PURE__ */ required(name),
+};
 
 /**
  * Joins the tabs, frames and workers of this origin. Browsers throttle the timers of a hidden tab,
@@ -48,13 +62,13 @@ import { type Address, type Attachment, type Endpoint, idInUse, type Packet } fr
  *   `joinTimeoutMs`, or `TRANSPORT_UNAVAILABLE` where Web Locks are missing or forbidden
  * @example
  * ```ts
- * const transport = await openTabTransport({ self: crypto.randomUUID() });
+ * const transport = await openTabTransport({ self: crypto.randomUUID(), network: 'cart' });
  * ```
  */
 export async function openTabTransport(
-  options: LocalTransportOptions,
+  options: TabTransportOptions,
 ): Promise<Transport & AsyncDisposable> {
-  checkOptions('openTabTransport', options, LOCAL_FIELDS);
+  checkOptions('openTabTransport', options, FIELDS);
   return openLocalTransport(options, tabMedium);
 }
 

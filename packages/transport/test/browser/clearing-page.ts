@@ -6,7 +6,7 @@ declare function report(value: unknown): Promise<unknown>;
 
 const STEP_TIMEOUT_MS = 60_000;
 
-const node = await openTabTransport({ self: 'first', joinTimeoutMs: 120_000 });
+const node = await openTabTransport({ self: 'first', network: 'default', joinTimeoutMs: 120_000 });
 const orders = node.channel('orders', String);
 const answers = new Set<string>();
 orders.onMessage((from, answer) => answers.add(`${from} ${answer}`));

@@ -3,7 +3,7 @@ import { openTabTransport } from '../../src/tabs.ts';
 
 const self = location.search.slice(1);
 if (self !== 'away') {
-  const transport = await openTabTransport({ self, joinTimeoutMs: 120_000 });
+  const transport = await openTabTransport({ self, network: 'default', joinTimeoutMs: 120_000 });
   const orders = transport.channel('orders', String);
   orders.onMessage((from, order) => {
     if (order === 'link') location.search = 'away';

@@ -11,7 +11,7 @@ declare function report(value: unknown): Promise<unknown>;
 
 // Only the twin is meant to time out.
 const open = (self: string) =>
-  openTabTransport({ self, joinTimeoutMs: self === 'twin' ? 3_000 : 120_000 });
+  openTabTransport({ self, network: 'default', joinTimeoutMs: self === 'twin' ? 3_000 : 120_000 });
 
 /** The messages with a frame that the browser has delivered to any channel of this page. */
 let deliveredFrames = 0;

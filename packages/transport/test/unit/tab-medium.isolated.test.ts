@@ -313,14 +313,14 @@ it.each([
 ])('a tab that is refused its %s lock keeps none', async (kind, error) => {
   const browser = openBrowser();
   browser.refuses = (name) => name.startsWith(`@ds/transport ${kind} `);
-  await expect(openTabTransport({ self: 'a' })).rejects.toMatchObject(error);
+  await expect(openTabTransport({ self: 'a', network: 'default' })).rejects.toMatchObject(error);
   await settle();
   expect([browser.held.size, browser.sentinels.size]).toEqual([0, 0]);
 });
 
 it.each([undefined, {}])('a context without Web Locks is refused (%j)', async (navigator) => {
   vi.stubGlobal('navigator', navigator);
-  await expect(openTabTransport({ self: 'a' })).rejects.toMatchObject({
+  await expect(openTabTransport({ self: 'a', network: 'default' })).rejects.toMatchObject({
     code: 'TRANSPORT_UNAVAILABLE',
     message: expect.stringContaining('HTTPS'),
   });
