@@ -21,7 +21,9 @@ it.each(Object.keys(entrances))('%s refuses the pool, and sends nothing', async 
   // The native client has its libpq binding in this field.
   const client = { native: {}, query: vi.fn(), release: vi.fn(), on() {}, removeListener() {} };
   const pool = { connect: vi.fn(async () => client) };
-  await expect(entrances[name]!(pool as never)).rejects.toThrow('pg.native');
+  await expect(entrances[name]!(pool as never)).rejects.toThrow(
+    /pg\.native.*NODE_PG_FORCE_NATIVE\)?$/,
+  );
   expect(client.query).not.toHaveBeenCalled();
   expect(client.release).toHaveBeenCalledTimes(pool.connect.mock.calls.length);
 });

@@ -4,7 +4,6 @@
  */
 
 export const SQLSTATE = {
-  featureNotSupported: '0A000',
   insufficientPrivilege: '42501',
   lockNotAvailable: '55P03',
   /** Also by `statement_timeout`. */
@@ -14,6 +13,9 @@ export const SQLSTATE = {
   serializationFailure: '40001',
   undefinedPreparedStatement: '26000',
 } as const;
+
+/** The code of the error that refuses `pg.native`. */
+export const NATIVE_CLIENT = 'PG_NATIVE_CLIENT';
 
 export const STANDBY_IS_SILENT =
   'a commit is waiting for a synchronous standby; start it, or change synchronous_standby_names';
@@ -62,6 +64,7 @@ export function isMissingFunction(error: unknown): boolean {
 
 /** An operator must act: also after a failed login, or for a missing database or schema. */
 export function isMisconfiguration(error: unknown): boolean {
+  if (Object(error).code === NATIVE_CLIENT) return true;
   return isMissingFunction(error) || /^(28|3D|3F)/.test(sqlstateOf(error));
 }
 

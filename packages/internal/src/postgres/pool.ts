@@ -1,7 +1,7 @@
 /** The application's pool, and the precautions that `pg`'s default options call for. */
 import type { TimerSource } from '../concurrency/shared-timer.ts';
 import { sharedByCopies, type Validator, validator } from '../index.ts';
-import { SQLSTATE } from './errors.ts';
+import { NATIVE_CLIENT } from './errors.ts';
 
 /** The subset of `pg`'s PoolClient that is used. */
 export interface Client {
@@ -87,8 +87,7 @@ export function checkEmitsNotices(client: Client): void {
   const message =
     'a pool of pg.native cannot tell whether a commit has reached the synchronous standby; ' +
     'pass a pg.Pool, and unset NODE_PG_FORCE_NATIVE';
-  // With this code, every store takes it for a misconfiguration instead of an outage.
-  throw Object.assign(new TypeError(message), { code: SQLSTATE.featureNotSupported });
+  throw Object.assign(new TypeError(message), { code: NATIVE_CLIENT });
 }
 
 /** With its option `pipeline`, `pg` closes a socket only once every statement has been answered. */
