@@ -73,7 +73,7 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       expect(new Set(KEYS.map((key) => view.ownerOf(key).node)).size).toBe(2);
       const nodes = Object.entries({ previous, current }).map(([name, release]) => {
         const ports = { transport: network.join(name), view };
-        const limiter = new release.DistributedLimiter({ ...POLICY, ...ports });
+        const limiter = new release.DistributedLimiter({ ...POLICY, ...ports, name: 'default' });
         const cache = new release.ClusterCache<number>({ maxEntries: 100, ...ports });
         onTestFinished(async () => void (await Promise.all([limiter.close(), cache.close()])));
         return { limiter, cache };
@@ -85,29 +85,37 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       await expectOneCache(nodes[0]!.cache, nodes[1]!.cache);
     });
 
-    it.skipIf(!hasRedis)(
-      'the name and prefix of the upgrade steps keep what is in Redis',
-      async () => {
-        const server = await RedisServer.start();
-        onTestFinished(() => server.close());
-        const client = server.client();
+    it.skipIf(!hasRedis)('both releases share a limit and a cache in Redis', async () => {
+      const server = await RedisServer.start();
+      onTestFinished(() => server.close());
+      const client = server.client();
+      const releases = [previous, current];
 
-        await expectOneLimit([
-          new previous.RedisLimiter({ ...POLICY, client } as never),
-          new current.RedisLimiter({ ...POLICY, client, name: 'default' }),
-        ]);
+      await expectOneLimit(
+        releases.map((release) => new release.RedisLimiter({ ...POLICY, client, name: 'api' })),
+      );
 
-        const tier = { redis: client, timeoutMs: PATIENT.timeout, maxStaleMs: PATIENT.timeout };
-        using before = new previous.TieredCache<number>({
-          maxEntries: 100,
-          tier: new previous.RedisTier(tier as never),
-        });
-        using after = new current.TieredCache<number>({
-          maxEntries: 100,
-          tier: new current.RedisTier({ ...tier, prefix: 'cache' }),
-        });
-        await expectOneCache(before, after);
-      },
-    );
+      const times = { timeoutMs: PATIENT.timeout, maxStaleMs: PATIENT.timeout };
+      const [before, after] = releases.map((release) => {
+        const tier = new release.RedisTier({ redis: client, prefix: 'users', ...times });
+        const cache = new release.TieredCache<number>({ maxEntries: 100, tier });
+        onTestFinished(() => cache.close());
+        return cache;
+      });
+      await expectOneCache(before!, after!);
+    });
+
+    it.skipIf(!hasRedis)('the prefix of the upgrade step keeps the idempotency keys', async () => {
+      const server = await RedisServer.start();
+      onTestFinished(() => server.close());
+      const store = new current.RedisIdempotencyStore({ redis: server.client() });
+      const before = new previous.SharedIdempotentCalls({ store } as never);
+      const after = new current.SharedIdempotentCalls({ store, prefix: 'idempotency/' });
+
+      expect(await before.run('order-1', () => 'charged before')).toBe('charged before');
+      expect(await after.run('order-1', () => 'charged again')).toBe('charged before');
+      expect(await after.run('order-2', () => 'charged after')).toBe('charged after');
+      expect(await before.run('order-2', () => 'charged again')).toBe('charged after');
+    });
   },
 );
