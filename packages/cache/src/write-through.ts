@@ -18,7 +18,7 @@ export type Write<K, V> = (key: K, value: V | undefined) => Promise<unknown>;
  * {@link writeAround}.
  */
 export interface Writer<K, V> {
-  /** Resolves once the database has the value. `options` apply to the cache entry. */
+  /** Resolves once the database has the value. It must not be `undefined`. `options` apply to the cache entry. */
   set(key: K, value: V, options?: EntryOptions): Promise<void>;
   /** Resolves once the key is gone from the database and the cache. */
   delete(key: K): Promise<void>;
@@ -84,5 +84,14 @@ function writer<K, V>(
     }
     written(key, value, options);
   };
-  return { set: change, delete: (key) => change(key, undefined) };
+  return {
+    async set(key, value, options) {
+      // `write` would take it for a deletion.
+      if (value === undefined) {
+        throw new TypeError(`${name}: set: the value is undefined; use delete() to remove a key`);
+      }
+      await change(key, value, options);
+    },
+    delete: (key) => change(key, undefined),
+  };
 }

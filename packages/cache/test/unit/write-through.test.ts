@@ -69,3 +69,10 @@ describe('write-through and write-around', () => {
     expect(cache.get('a')).toBe(5);
   });
 });
+
+it.each([writeThrough, writeAround])('%o takes no undefined for a deletion', async (writer) => {
+  const written: unknown[] = [];
+  const users = writer(new Cache({ maxEntries: 1 }), async (key) => written.push(key));
+  await expect(users.set('ada', undefined)).rejects.toThrow('use delete()');
+  expect(written).toEqual([]);
+});
