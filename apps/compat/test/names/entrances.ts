@@ -12,6 +12,7 @@ import { RedisTier, TieredCache } from '@ds/cache/redis';
 import { openWriteBehind } from '@ds/cache/write-behind';
 import { Text } from '@ds/crdt';
 import { replicate } from '@ds/crdt/sync';
+import { openGateway } from '@ds/gateway';
 import { openGossip } from '@ds/gossip';
 import { HashRing } from '@ds/hashring';
 import { openJournal } from '@ds/journal';
@@ -73,7 +74,12 @@ const unused = (): never => {
 };
 /** Refusals come before any use of these. */
 const pool = { connect: unused };
-const redis = { duplicate: unused, call: unused };
+const redis = { duplicate: unused, call: unused, evalsha: unused, eval: unused };
+const GATEWAY_SETTINGS = {
+  gateways: { edge: { listen: '127.0.0.1:0' } },
+  services: {},
+  routes: {},
+};
 
 const store = () => new MemoryStore();
 const disk = () => ({ fileSystem: new MemoryFileSystem(), directory: 'data' });
@@ -94,7 +100,7 @@ async function raftNode(transport: Transport) {
 
 /** An entrance that has no default for `option`. */
 function requires(option: string, open: () => unknown): Entrance {
-  const refusal = new RegExp(`\\b${option}\\b.*(required|must be)`);
+  const refusal = new RegExp(`\\b${option} must be|needs the option ${option}`);
   return { refuses: 'first', refusal, share: () => open };
 }
 
@@ -142,6 +148,9 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
   }),
   openPostgresKv: requires('schema', () => openPostgresKv(without({ pool }))),
   openTabTransport: requires('network', () => openTabTransport(without({ self: 'a' }))),
+  openGateway: requires('lock', () =>
+    openGateway({ settings: GATEWAY_SETTINGS, election: { lead: unused } }),
+  ),
   RedisLimiter: requires('name', () => new RedisLimiter(without({ ...rate, client: redis }))),
   connectLimiter: requires('name', () => connectLimiter(without(rate))),
   openPostgresLimiter: {
