@@ -1,6 +1,7 @@
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { RaftClient } from '../../src/clients/client.ts';
 import { openRaftMember } from '../../src/index.ts';
 import { connectRing, openRing, type Ring, type RingOptions } from '../../src/ring.ts';
 import { FOUNDERS, groupWorld, simulatedWorld } from './group-world.ts';
@@ -112,4 +113,43 @@ it.each([
 
   expect(rings[0]!.status().isConfirmed).toBe(true);
   expect(groups.some((group) => group.status().role === 'leader')).toBe(isFounded);
+});
+
+it('a client whose every read is slow keeps its ring, and asks no more often', async () => {
+  const { world, connect } = await ringWorld();
+  const client = await connect('web');
+  for (const id of FOUNDERS)
+    world.link(id, 'web').configure({ delay: { kind: 'constant', ms: 600 } });
+  await world.runFor(3_000);
+
+  const query = vi.spyOn(RaftClient.prototype, 'query');
+  onTestFinished(() => query.mockRestore());
+  let samplesWithRing = 0;
+  for (let sample = 0; sample < 100; sample += 1) {
+    await world.runFor(50);
+    if (client.view() !== undefined) samplesWithRing += 1;
+  }
+  expect(samplesWithRing).toBe(100);
+  expect(query.mock.calls.length).toBeLessThanOrEqual(17);
+});
+
+it('many clients share the reads of a node, and leave no traffic behind', async () => {
+  const { world, connect } = await ringWorld();
+  const messagesInASecond = async () => {
+    const before = world.counts().sent;
+    await world.runFor(3_000);
+    return (world.counts().sent - before) / 3;
+  };
+  await world.runFor(2_000);
+  const alone = await messagesInASecond();
+
+  const ids = Array.from({ length: 60 }, (_, i) => `web-${i}`);
+  for (const id of ids) await connect(id);
+  // Each client exchanges two messages every 300 ms. A read index of its own would take four or more.
+  const ofClients = (await messagesInASecond()) - alone;
+  expect(ofClients / ids.length).toBeLessThan(14);
+
+  for (const id of ids) world.crash(id);
+  await world.runFor(12_000);
+  expect(await messagesInASecond()).toBeLessThanOrEqual(1.05 * alone);
 });
