@@ -19,9 +19,10 @@ async function serveTabs(port: number, { say, interrupted }: Terminal): Promise<
 }
 
 await runDemo({
-  help: `Three nodes that each use nine packages over one transport. Kills a node, adds one and
-retires one, checks each guarantee, and exits with 0 if all hold. With --transport tabs, it serves
-a page instead, on which the nodes run in your browser's tabs.
+  help: `Three nodes that each use nine packages over one transport, and web processes without disks.
+Kills a node, adds one and retires one, while web processes come and go. Checks each guarantee, and
+exits with 0 if all hold. With --transport tabs, it serves a page instead, on which the nodes run in
+your browser's tabs.
 
   --transport NAME   ${CHOICES} (default: websocket)
   --seed N           the simulator's seed (default: 1)

@@ -1,4 +1,4 @@
-/** Runs each node as a child process or a `node:cluster` worker, with its files in a temporary directory. */
+/** Runs each node and web process as a child process or a `node:cluster` worker. The nodes' files are in a temporary directory. */
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import cluster from 'node:cluster';
 import { randomBytes } from 'node:crypto';
@@ -13,11 +13,13 @@ import { ProcessRelay } from '@ds/transport/processes';
 import type { Deployment } from './deployment.ts';
 import { NEWCOMER, NODES } from './rules.ts';
 import type { Shop } from './shop.ts';
+import type { Storefront } from './storefront.ts';
 
 export interface Settings {
   readonly self: string;
   readonly key: string;
-  readonly directory: string;
+  /** A web process has none. */
+  readonly directory?: string;
   readonly network:
     | 'cluster'
     | { readonly servers: string }
@@ -59,11 +61,23 @@ export class Processes implements Deployment {
     signal.addEventListener('abort', () => this.#failed.abort(signal.reason), { once: true });
   }
 
-  async start(self: string, options?: { readonly init?: boolean }): Promise<void> {
+  start(self: string, options?: { readonly init?: boolean }): Promise<void> {
+    return this.#start(
+      { self, directory: join(this.#directory, self) },
+      options?.init ? ['--init'] : [],
+    );
+  }
+
+  startWeb(self: string): Promise<void> {
+    return this.#start({ self }, []);
+  }
+
+  async #start(own: Pick<Settings, 'self' | 'directory'>, args: string[]): Promise<void> {
+    const { self } = own;
     this.#network ??= this.#openNetwork();
     const network = networkOf(self, await this.#network);
     this.#ended.throwIfAborted();
-    const child = this.#fork(options?.init ? ['--init'] : []);
+    const child = this.#fork(args);
     this.#children.set(self, child);
     child.on('message', (reply: Reply) => this.#waiting.get(reply.id)?.(reply));
     child.on('error', (error) => this.#failed.abort(error));
@@ -71,14 +85,11 @@ export class Processes implements Deployment {
       if (this.#children.get(self) !== child) return;
       this.#children.delete(self);
       if (this.#stopping.delete(child)) return;
-      this.#failed.abort(new DemoError(`Node ${self} exited with ${code ?? signal}.`));
+      this.#failed.abort(new DemoError(`${self} exited with ${code ?? signal}.`));
     });
     // A cluster worker drops the messages that arrive before its program listens.
     await once(child, 'message');
-    const directory = join(this.#directory, self);
-    await this.#call(self, 'open', [
-      { self, key: this.#key, directory, network } satisfies Settings,
-    ]);
+    await this.#call(self, 'open', [{ ...own, key: this.#key, network } satisfies Settings]);
   }
 
   async kill(id: string): Promise<void> {
@@ -94,7 +105,7 @@ export class Processes implements Deployment {
     const exited = once(child, 'exit');
     child.disconnect();
     const [code, signal] = await exited;
-    if (code !== 0) throw new DemoError(`Node ${id} exited with ${code ?? signal}.`);
+    if (code !== 0) throw new DemoError(`${id} exited with ${code ?? signal}.`);
   }
 
   shop(id: string): Shop {
@@ -103,6 +114,10 @@ export class Processes implements Deployment {
       (...args: unknown[]) =>
         this.#call(id, method, args);
     return new Proxy({} as Shop, { get });
+  }
+
+  storefront(id: string): Storefront {
+    return this.shop(id);
   }
 
   sleep(ms: number): Promise<void> {
@@ -163,7 +178,7 @@ export class Processes implements Deployment {
   }
 }
 
-/** The founders do not know the address of the newcomer, which dials them. */
+/** Only the newcomer knows its own address. Nodes and web processes learn it from Raft. */
 function networkOf(self: string, network: Settings['network']): Settings['network'] {
   if (network === 'cluster' || 'servers' in network || self === NEWCOMER) return network;
   return { peers: Object.fromEntries(NODES.map((id) => [id, network.peers[id]!])) };

@@ -8,6 +8,13 @@ export const NODES: readonly string[] = ['a', 'b', 'c'];
 /** The node that joins later. */
 export const NEWCOMER = 'd';
 export const LIMIT = { limit: 5, per: 'day' } as const;
+/** The options that the nodes and the web processes share. */
+export const CACHE = { name: 'prices', maxEntries: 1_000 } as const;
+export const LIMITER: typeof LIMIT & { name: string; whenUnavailable: 'deny' } = {
+  ...LIMIT,
+  name: 'requests',
+  whenUnavailable: 'deny',
+};
 const NOTE = { text: '', wallMs: 0, logical: 0 };
 /** The schema of the shared document: notes with hybrid timestamps. */
 export const BOARD: { notes: ReturnType<typeof list<typeof NOTE>> } = { notes: list(NOTE) };

@@ -1,8 +1,10 @@
-/** Runs the nodes in the simulator, with its network, disks and clocks. */
+/** Runs the nodes and the web processes in the simulator, with its network, disks and clocks. */
 import { type NodeEnvironment, World } from '@ds/sim';
 import type { Deployment } from './deployment.ts';
 import { openNode, type ShopNode } from './node.ts';
 import { Shop } from './shop.ts';
+import { Storefront } from './storefront.ts';
+import { openWeb, type WebProcess } from './web.ts';
 
 export class Simulated implements Deployment {
   readonly #world: World;
@@ -20,7 +22,16 @@ export class Simulated implements Deployment {
       openNode({ ...host, directory: 'data', bootstrap: options?.init ?? false, onProblem });
     if (world.nodes.some((node) => node.id === id)) world.restart(id, open);
     else world.addNode(id, open);
-    while (world.node(id).state !== 'running') await this.sleep(50);
+    await this.#untilRunning(id);
+  }
+
+  async startWeb(id: string): Promise<void> {
+    this.#world.addNode(id, (host) => openWeb({ ...host, onProblem: this.#onProblem }));
+    await this.#untilRunning(id);
+  }
+
+  async #untilRunning(id: string): Promise<void> {
+    while (this.#world.node(id).state !== 'running') await this.sleep(50);
   }
 
   async kill(id: string): Promise<void> {
@@ -28,12 +39,16 @@ export class Simulated implements Deployment {
   }
 
   async stop(id: string): Promise<void> {
-    await this.#world.node<ShopNode>(id).handle.close();
+    await this.#world.node<ShopNode | WebProcess>(id).handle.close();
     this.#world.crash(id);
   }
 
   shop(id: string): Shop {
     return new Shop(this.#world.node<ShopNode>(id).handle);
+  }
+
+  storefront(id: string): Storefront {
+    return new Storefront(this.#world.node<WebProcess>(id).handle);
   }
 
   sleep(ms: number): Promise<void> {

@@ -1,9 +1,10 @@
-/** What the demo does: uses every package, kills the Raft leader, replaces a node, and checks each guarantee. */
+/** What the demo does: uses every package, kills the Raft leader and a web process, replaces a node, and checks each guarantee. */
 import { isDeepStrictEqual } from 'node:util';
 import { compareTimestamps } from '@ds/clock';
 import type { Deployment } from './deployment.ts';
 import { LIMIT, NEWCOMER, NODES, RESERVED } from './rules.ts';
-import { type Shop, unlessUnavailable } from './shop.ts';
+import type { Shop } from './shop.ts';
+import { unlessUnavailable } from './storefront.ts';
 
 export interface Check {
   readonly package: string;
@@ -18,6 +19,7 @@ export interface Narrator {
 
 const POLL_MS = 50;
 const ORDER = 'order-17';
+const WEB_ORDER = 'order-18';
 
 export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<void> {
   const check = (name: string, holds: boolean, observed: string): void =>
@@ -154,6 +156,33 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     `the three boards read ${JSON.stringify(texts)}`,
   );
 
+  // Two web processes start, and one is killed while it has an open order and a cached price.
+  await Promise.all(['web-1', 'web-2'].map((id) => nodes.startWeb(id)));
+  const [doomed, lasting] = [nodes.storefront('web-1'), nodes.storefront('web-2')];
+  const watching = lasting.watchUntil('visits', 3);
+  const cached = await Promise.all([doomed, lasting].map((web) => web.readCached('offer')));
+  await doomed.increment('visits');
+  await doomed.placeOrder(WEB_ORDER);
+  await nodes.kill('web-1');
+  narrator.say(`\nweb-1 and web-2 have started. web-1 placed ${WEB_ORDER}, and was killed.`);
+
+  await lasting.pay(WEB_ORDER, true);
+  const webOutcome = await lasting.outcome(WEB_ORDER);
+  check(
+    'web: saga',
+    webOutcome !== 'compensated' && NODES.includes(webOutcome.ship),
+    `web-2 paid ${WEB_ORDER}, and reads ${JSON.stringify(webOutcome)}`,
+  );
+
+  const offer = await until(() => first.incrementCached('offer'));
+  const reread = await lasting.readCached('offer');
+  check(
+    'web: cache',
+    reread === offer,
+    `after a node raised the offer from ${cached[0]} to ${offer}, web-2 reads ${reread}`,
+  );
+  await first.increment('visits');
+
   // One survivor retires. The other raises a price throughout, which the restarted node reads.
   const [staying, retiring] = survivors as [string, string];
   const load = { isOn: true, writes: 0, wrong: 0 };
@@ -188,6 +217,20 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     `the ring is ${remaining.join(', ')}; ${NEWCOMER} reads ${writes} of ${load.writes} writes, and ${load.wrong} reads were stale`,
   );
 
+  // Neither web process was given the newcomer's name or address.
+  await nodes.startWeb('web-3');
+  const latest = nodes.storefront('web-3');
+  await latest.increment('visits');
+  const visits = await watching;
+  const { nodes: listed } = await until(() => latest.ring());
+  narrator.say(`\nweb-3 has started, and its ring is ${listed.join(', ')}.`);
+  check(
+    'web: watch',
+    visits.every((each, i) => each > (visits[i - 1] ?? -1)) && visits.at(-1) === 3,
+    `while a node was replaced, web-2 saw the visits rise: ${visits.join(', ')}`,
+  );
+
+  await Promise.all(['web-2', 'web-3'].map((id) => nodes.stop(id)));
   await Promise.all(remaining.map((id) => nodes.stop(id)));
-  narrator.say(`\n${remaining.join(', ')} have stopped.`);
+  narrator.say(`\nThe web processes and ${remaining.join(', ')} have stopped.`);
 }

@@ -11,6 +11,7 @@ import type { Check } from '../src/story.ts';
 const run = demoRunner({ root: fileURLToPath(new URL('..', import.meta.url)), programs: PROGRAMS });
 const PACKAGES =
   'cache clock crdt hashring raft raft/ring ratelimit saga storage-btree storage-lsm';
+const OF_WEB = ['web: cache', 'web: saga', 'web: watch'];
 
 function hasNats(): boolean {
   const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` };
@@ -22,9 +23,12 @@ it.for(TRANSPORTS)(
   async (transport, context) => {
     context.skip(transport === 'nats' && process.env.CI !== 'true' && !hasNats(), 'no nats-server');
     const demo = run(context, '--headless', '--json', '--transport', transport);
-    expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('10 of 10')]);
+    expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('13 of 13')]);
     const { checks } = demo.result<{ checks: Check[] }>();
-    expect(checks.map((check) => check.package).sort()).toEqual(PACKAGES.split(' '));
+    expect(checks.map((check) => check.package).sort()).toEqual([
+      ...PACKAGES.split(' '),
+      ...OF_WEB,
+    ]);
   },
 );
 

@@ -1,4 +1,5 @@
 /** Mistakes of assembly that the simulation must detect: `npm run planted -- compose`. */
+import { type Patch, withPatch } from '@ds/internal/planted';
 import { RateLimiter } from '@ds/ratelimit';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { LIMIT } from '../src/rules.ts';
@@ -40,6 +41,41 @@ export const plantedSteps: Readonly<Record<string, (effects: Effects) => Partial
   }),
 };
 
+/** Bugs that the web tier's simulation must detect. Each name begins with the check that must fail. */
+export const plantedInWebTier: Readonly<Record<string, Patch>> = {
+  'cache: a deletion is confirmed before every process has dropped its copy': {
+    file: 'apps/compose/src/storefront.ts',
+    find: 'await this.#parts.cache.delete(counter);',
+    replace: 'void this.#parts.cache.delete(counter).catch(() => {});',
+  },
+  'watch: a member answers before it has caught up': {
+    file: 'packages/raft/src/member/queries/watched-queries.ts',
+    find: 'readIndex(reading.signal).then(onReadIndex, hold.end);',
+    replace: 'onReadIndex();',
+  },
+  'saga: an order is acknowledged before it is stored': {
+    file: 'apps/compose/src/storefront.ts',
+    find: "await this.#parts.sagas.startByName('order', id, id);",
+    replace: "void this.#parts.sagas.startByName('order', id, id).catch(() => {});",
+  },
+};
+
+type WebScenario = typeof import('./simulation/web-scenario.ts');
+const WEB_SCENARIO = new URL('./simulation/web-scenario.ts', import.meta.url);
+
+export function huntInWebTier(name: string, options: SoakOptions): Promise<CaughtBug> {
+  const attempt = withPatch<WebScenario>(WEB_SCENARIO, plantedInWebTier[name]!, (scenario, seed) =>
+    scenario.runWebTier(seed).then(
+      () => undefined,
+      (error: Error) => {
+        if (error.message.split(':')[0] !== name.split(':')[0]) throw error;
+        return { events: 0, message: error.message };
+      },
+    ),
+  );
+  return findPlantedBug(name, options, attempt);
+}
+
 export function huntInYear(name: string, options: SoakOptions): Promise<CaughtBug> {
   const plant = (effects: Effects): Effects => ({ ...effects, ...plantedSteps[name]!(effects) });
   const isExpected = ({ check }: { check: string }): boolean => name.startsWith(`${check}:`);
@@ -70,6 +106,7 @@ export function hunt(name: string, options: SoakOptions): Promise<CaughtBug> {
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
   const bugs: CaughtBug[] = [];
   for (const name of Object.keys(plantedBugs)) bugs.push(await hunt(name, options));
+  for (const name of Object.keys(plantedInWebTier)) bugs.push(await huntInWebTier(name, options));
   for (const name of Object.keys(plantedSteps)) bugs.push(await huntInYear(name, options));
   return { bugs };
 }

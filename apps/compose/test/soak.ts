@@ -1,10 +1,11 @@
-/** The long simulations: `npm run soak -- compose [--scenario shop|ring|year]`. */
+/** The long simulations: `npm run soak -- compose [--scenario shop|ring|web|year]`. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runShop } from './simulation/scenario.ts';
+import { runWebTier } from './simulation/web-scenario.ts';
 import { runYear } from './simulation/year/scenario.ts';
 
-const SCENARIOS = { shop: runShop, ring: runRing, year: runYear };
+const SCENARIOS = { shop: runShop, ring: runRing, web: runWebTier, year: runYear };
 
 export const scenarios: readonly string[] = Object.keys(SCENARIOS);
 

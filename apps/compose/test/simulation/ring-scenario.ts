@@ -61,7 +61,13 @@ export async function runRing(
     const view = plant(ring.view);
     const cache = new ClusterCache<number>({ ...ports, view, maxEntries: 10 });
     const policy = { limit: PER_SECOND, per: 'second', burst: BURST, newOwner: 'empty' } as const;
-    const limiter = new DistributedLimiter({ ...ports, view, ...policy, whenUnavailable: 'deny' });
+    const limiter = new DistributedLimiter({
+      name: 'requests',
+      ...ports,
+      view,
+      ...policy,
+      whenUnavailable: 'deny',
+    });
 
     const read = async (key: string): Promise<void> => {
       const oldest = invalidated.get(key)!;

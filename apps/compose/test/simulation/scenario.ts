@@ -9,8 +9,9 @@ import { HashRing } from '@ds/hashring';
 import { chaos, drawOne, type NodeEnvironment, skewClocks, World } from '@ds/sim';
 import { openNode, type ShopNode } from '../../src/node.ts';
 import { LIMIT, NODES, RESERVED } from '../../src/rules.ts';
-import { codeOf, Shop, unlessUnavailable } from '../../src/shop.ts';
+import { Shop } from '../../src/shop.ts';
 import { runUntilSettled } from '../../src/simulated.ts';
+import { codeOf, unlessUnavailable } from '../../src/storefront.ts';
 
 export class Violation extends Error {}
 

@@ -37,7 +37,7 @@ async function openNode({ transport, fileSystem, random, ...host }: NodeEnvironm
   const journal = openReplicatedJournal({ ...ports, machine, propose, readIndex });
   const onRing = { ...ports, transport, view: ring.view };
   const cache = new ClusterCache<number>({ ...onRing, maxEntries: 100 });
-  const limiter = new DistributedLimiter({ ...onRing, limit: 20, per: 'hour' });
+  const limiter = new DistributedLimiter({ name: 'requests', ...onRing, limit: 20, per: 'hour' });
   const rooms = new Rooms({ ...ports, transport, journal, access: () => 'read' });
   const job = saga('job', async (ctx: SagaContext) => {
     await ctx.step('work', { run: ({ signal }) => sleep(clock, 300, signal) });

@@ -1,9 +1,9 @@
-/** The program of one tab's node: the same `openNode`, on the browser's disk and between tabs. */
+/** The program of one tab's node: the same assembly, on the browser's disk and between tabs. */
 import { systemClock as clock, sleep } from '@ds/clock';
 import { openOpfsFileSystem } from '@ds/storage/browser';
 import type { Transport } from '@ds/transport';
 import { openTabTransport } from '@ds/transport/tabs';
-import { openNode } from '../../src/node.ts';
+import { assembleNode } from '../../src/node.ts';
 import { type OrderRow, Shop } from '../../src/shop.ts';
 import type { Command, Snapshot } from './messages.ts';
 
@@ -25,7 +25,9 @@ async function run(self: string): Promise<never> {
   const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
   const ports = { transport, fileSystem, clock, random: Math.random, onProblem };
   // All nodes keep their data in this origin's storage, so none can outlive the others' data.
-  shop = new Shop(await openNode({ self, directory: 'data', bootstrap: true, ...ports }));
+  const host = { self, directory: 'data', bootstrap: true, ...ports };
+  // The parts end with their tab, so nothing closes them.
+  shop = new Shop(await assembleNode(host, { use: (part) => part }));
   for (;;) {
     // Without a majority this waits, and the page keeps the last orders that it has read.
     try {

@@ -7,7 +7,7 @@ import { openSagas, type Sagas, saga } from '@ds/saga';
 import { drawOne, type NodeEnvironment, type World } from '@ds/sim';
 import { openBtreeStore } from '@ds/storage-btree';
 import { NODES } from '../../../src/rules.ts';
-import { codeOf } from '../../../src/shop.ts';
+import { codeOf } from '../../../src/storefront.ts';
 import {
   effectsOf,
   nextQuarter,
