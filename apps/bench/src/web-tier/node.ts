@@ -1,0 +1,25 @@
+/** One node's process. Its argument is its settings, as JSON. */
+import { ClusterCache } from '@ds/cache/cluster';
+import { openRaftMember } from '@ds/raft';
+import { openRing } from '@ds/raft/ring';
+import { openWebSocketTransport } from '@ds/transport-ws';
+
+const { self, peers, secret, directory } = JSON.parse(process.argv[2]!);
+const listen = { host: '127.0.0.1', port: Number(new URL(peers[self]).port) };
+const transport = await openWebSocketTransport({ self, peers, listen, key: Buffer.from(secret) });
+const members = Object.keys(peers);
+
+const ring = await openRing({
+  members,
+  transport,
+  bootstrap: true,
+  directory: `${directory}/ring`,
+});
+new ClusterCache({ name: 'users', transport, view: ring.view, maxEntries: 10_000 });
+await openRaftMember({
+  ring,
+  directory: `${directory}/settings`,
+  initial: { value: 0 },
+  execute: (state, value: number) => void (state.value = value),
+  query: (state) => state.value,
+});
