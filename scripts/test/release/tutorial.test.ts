@@ -17,7 +17,7 @@ import { publicPackages, ROOT } from '../../setup/workspace.mjs';
 import { TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 
 const DEADLINE_MS = TIMEOUT_MS - 30_000;
-const PORTS = /\b(710[1-4]|810[1-4]|3000)\b/g;
+const PORTS = /\b(710[1-4]|810[1-4]|300[01])\b/g;
 
 const RAFT_DOCS = '../packages/raft/docs';
 
@@ -69,8 +69,11 @@ it('the composed nodes fail over, join, retire, and keep their data through the 
   const runbook = runbookFor('ring', {
     'Add a node': check('ask 8101/order/1', 'placed'),
     'Restore a backup': check('ask 8101/order/2; ask 8102/pay/2', 'placed\nshipped 2'),
-    // The order after the backup is lost, and the saga of the earlier one continues.
-    'Continue from a survivor': check('ask 8102/pay/1; ask 8103/reserved', 'shipped 1\n1'),
+    // The order after the backup is lost, and a web process continues the saga of the earlier one.
+    'Continue from a survivor': check(
+      'node web-server.ts 3000 & W=$!\nask 3000/pay/1; ask 8103/reserved\nkill $W; wait $W',
+      'shipped 1\n1',
+    ),
     'Make one group of two': check('ask 8102/reserved', '1'),
   });
   await follow('compose', ['compose.md'], runbook);
@@ -175,7 +178,7 @@ function installTools(project: string): void {
 
 /** Shifts the ports by one offset, since a member's HTTP port follows from its own. */
 async function portMapping(): Promise<(text: string) => string> {
-  const ports = [3000, 7101, 7102, 7103, 7104, 8101, 8102, 8103, 8104];
+  const ports = [3000, 3001, 7101, 7102, 7103, 7104, 8101, 8102, 8103, 8104];
   // These stay below 12,000, where the ports of other tests begin.
   for (let offset = 3_000 + (process.pid % 150) * 5; ; offset += 5) {
     const free = await Promise.all(ports.map((port) => isFree(port + offset)));
