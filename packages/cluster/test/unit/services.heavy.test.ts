@@ -4,6 +4,8 @@ import { aggregate, projection } from '@ds/eventstore';
 import { reserve } from '@ds/ratelimit/internal';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
+// @boundaries-ignore one model holds for the limiters of both packages
+import { ALGORITHMS, checkHistory } from '../../../ratelimit/test/conformance/histories.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
@@ -14,6 +16,7 @@ import {
   openRateLimiter,
   openSagas,
   openTopic,
+  type SharedLimiterOptions,
 } from '../../src/services.ts';
 import { MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -128,15 +131,11 @@ describe('a rate limiter', () => {
     expect(limiter.status()).toEqual({ problem: undefined, allowedAlone: 0 });
   });
 
-  it('shares the blocks of a name between its periods, but not the counts', async () => {
+  it.each(ALGORITHMS)('%s follows the model as limits change', async (algorithm) => {
     await using cluster = new SimulatedCluster({ options });
-    const [, member, client] = await processesOf(cluster);
-    const hourly = await cluster.run(openRateLimiter(member, 'api', POLICY));
-    const daily = await cluster.run(openRateLimiter(client, 'api', { limit: 10, per: 'day' }));
-    await cluster.run(hourly.decide('ada', 10));
-    await cluster.run(hourly.block('bob', 60_000));
-    expect((await cluster.run(daily.decide('ada', 10))).allowed).toBe(true);
-    expect((await cluster.run(daily.decide('bob'))).allowed).toBe(false);
+    const [, , client] = await processesOf(cluster);
+    const open = (policy: SharedLimiterOptions) => openRateLimiter(client, 'api', policy);
+    await checkHistory({ open, run: (call) => cluster.run(Promise.resolve(call)) }, algorithm, 1);
   });
 
   it('starts no block while a request of another process may yet be refunded', async () => {

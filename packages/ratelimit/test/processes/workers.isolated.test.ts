@@ -5,6 +5,7 @@ import { nextQuotaMs } from '../../src/next-quota.ts';
 import { type Answer, type Batch, openExchange, SERVICE } from '../../src/processes/messages.ts';
 import { connectLimiter, serveLimiters, type WorkerLimiterOptions } from '../../src/processes.ts';
 import { reserve } from '../../src/reservations.ts';
+import { ALGORITHMS, checkHistory } from '../conformance/histories.ts';
 import { testLogins } from '../conformance/login-suite.ts';
 import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
 import { FakeCluster, promptly } from './fake-cluster.ts';
@@ -32,6 +33,19 @@ async function start(options?: Partial<WorkerLimiterOptions>) {
   const [one, other] = [await connect(cluster, options), await connect(cluster, options)];
   return { cluster, service, one, other };
 }
+
+it.each(ALGORITHMS)('%s follows the model as limits change', async (algorithm) => {
+  const { cluster } = await start();
+  const open = (policy: object) =>
+    connect(cluster, { ...policy, name: 'plans', per: undefined as never });
+  await checkHistory({ open }, algorithm, 1);
+});
+
+it('without a fallback, a call that the primary does not answer is rejected', async () => {
+  const { cluster, one } = await start({ whenUnavailable: undefined as never, timeoutMs: 20 });
+  cluster.stallPrimary();
+  await expect(one.decide('ada')).rejects.toMatchObject(UNAVAILABLE);
+});
 
 /** A primary that answers a message only when the test says so. */
 async function startSlow(options?: Partial<WorkerLimiterOptions>) {

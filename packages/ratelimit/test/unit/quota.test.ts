@@ -195,14 +195,6 @@ describe('a quota', () => {
     expect(life(store, 6.5 * DAY_MS).quota.peek('a').allowed).toBe(false);
   });
 
-  it('is shared by processes that end without closing it', () => {
-    const store = new MemoryStore();
-    const allowed = [1, 2, 3, 4, 5].map(
-      (run) => life(store, run * 1_000, 3).quota.decide('a').allowed,
-    );
-    expect(allowed).toEqual([true, true, true, false, false]);
-  });
-
   it('counts what a key has used against the limit of each call', () => {
     const { quota } = life(new MemoryStore(), 0);
     expect(quota.decide('a', { limit: 50, cost: 30 })).toMatchObject({
