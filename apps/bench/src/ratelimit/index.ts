@@ -4,6 +4,7 @@
 import type { Bench } from '../bench.ts';
 
 const flexible = { better: 'lower', against: 'rate-limiter-flexible' } as const;
+const rate = { unit: 'decisions/s', better: 'higher', against: 'rate-limiter-flexible' } as const;
 
 export const bench: Bench = {
   package: 'ratelimit',
@@ -27,5 +28,17 @@ export const bench: Bench = {
       better: 'higher',
       target: 'ratio >= 1.4',
     },
+    {
+      name: 'e. a decision with the limit of its call',
+      unit: 'CPU ns',
+      target: 'ratio >= 2',
+      ...flexible,
+    },
+    {
+      name: 'f. through Redis, 64 callers with limits of their own',
+      target: 'ratio >= 2',
+      ...rate,
+    },
+    { name: "g. a web process's shared limit, 64 callers", target: 'ratio >= 5', ...rate },
   ],
 };

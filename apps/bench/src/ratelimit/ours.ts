@@ -14,7 +14,8 @@ import {
   run,
   WINDOW_MS,
 } from './load.ts';
-import { type Client, overRedis } from './redis.ts';
+import { type Client, concurrent, overRedis } from './redis.ts';
+import { openWebProcess } from './web-process.ts';
 
 const README_POLICY = { limit: 100, per: 'minute' } as const;
 
@@ -23,8 +24,16 @@ const inExpress = addedToRequest(() => rateLimit(README_POLICY));
 const limiter = new RateLimiter({ limit: LIMIT, windowMs: WINDOW_MS });
 const redis = await overRedis<Client & IoredisClient>((client) => {
   const shared = new RedisLimiter({ name: 'api', limit: LIMIT, windowMs: WINDOW_MS, client });
-  return (key) => shared.decide(key);
+  return {
+    'd. through Redis, 100 in flight': concurrent(100, (key) => shared.decide(key)),
+    // The keys have three plans, so that each batch has different limits.
+    'f. through Redis, 64 callers with limits of their own': concurrent(64, (key, nth) =>
+      shared.decide(key, { limit: LIMIT * (1 + (nth % 3)) }),
+    ),
+  };
 });
+const planned = new RateLimiter({ limit: 1, windowMs: WINDOW_MS });
+const web = await openWebProcess();
 
 await run(
   {
@@ -45,7 +54,12 @@ await run(
       const many = new RateLimiter({ limit: LIMIT, windowMs: LONG_WINDOW_MS });
       return (key) => many.decide(key);
     }),
+    'e. a decision with the limit of its call': decisions(
+      (key) => planned.decide(key, { limit: LIMIT }).allowed,
+    ),
     ...redis.measurements,
+    "g. a web process's shared limit, 64 callers": concurrent(64, (key) => web.limiter.decide(key)),
   },
 );
 redis.close();
+await web.close();

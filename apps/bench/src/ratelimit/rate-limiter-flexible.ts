@@ -1,7 +1,7 @@
 /** The most used limiter on npm: a fixed window from the first request, always asynchronous. */
 import { peer, peerVersion } from '../contender.ts';
 import { awaited, bytes, LIMIT, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
-import { overRedis } from './redis.ts';
+import { concurrent, overRedis } from './redis.ts';
 
 interface Limiter {
   consume(key: string): Promise<object>;
@@ -23,7 +23,13 @@ const consume = awaited((key) => limiter.consume(key));
 const redis = await overRedis((storeClient) => {
   const duration = WINDOW_MS / 1_000;
   const shared = new RateLimiterRedis({ storeClient, points: LIMIT, duration });
-  return (key) => shared.consume(key);
+  const decide = (key: string) => shared.consume(key);
+  // It has no limit for each call, and no limiter without a server, so one workload serves both rows.
+  return {
+    'd. through Redis, 100 in flight': concurrent(100, decide),
+    'f. through Redis, 64 callers with limits of their own': concurrent(64, decide),
+    "g. a web process's shared limit, 64 callers": concurrent(64, decide),
+  };
 });
 
 await run(
@@ -43,6 +49,7 @@ await run(
       const many = make(LONG_WINDOW_MS);
       return (key) => many.consume(key);
     }),
+    'e. a decision with the limit of its call': consume,
     ...redis.measurements,
   },
 );

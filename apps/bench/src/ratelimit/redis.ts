@@ -1,5 +1,5 @@
 /**
- * Decisions through a private Redis on loopback, without persistence, with 100 in flight. All
+ * Decisions through a private Redis on loopback, without persistence. All
  * programs use the same client. Skipped if no server is installed.
  */
 import { spawn, spawnSync } from 'node:child_process';
@@ -7,8 +7,6 @@ import { freePorts } from '@ds/demo';
 import { type Measurements, peer } from '../contender.ts';
 import { perSecond } from '../timing.ts';
 import { KEYS } from './load.ts';
-
-const IN_FLIGHT = 100;
 
 export interface Client {
   ping(): Promise<unknown>;
@@ -20,9 +18,9 @@ export interface RedisMeasurements {
   close(): void;
 }
 
-/** @param connect makes the function that decides */
+/** @param connect makes the measurements that use the server */
 export async function overRedis<Connected extends Client>(
-  connect: (client: Connected) => (key: string) => Promise<unknown>,
+  connect: (client: Connected) => Measurements,
 ): Promise<RedisMeasurements> {
   const program = ['redis-server', 'valkey-server'].find(
     (name) => spawnSync(name, ['--version']).status === 0,
@@ -40,20 +38,24 @@ export async function overRedis<Connected extends Client>(
   });
   (client as unknown as NodeJS.EventEmitter).on('error', () => {});
   await client.ping();
-  const decide = connect(client);
+  const measurements = connect(client);
   const close = (): void => {
     client.disconnect();
     server.kill('SIGKILL');
   };
-  return { measurements: { 'd. through Redis, 100 in flight': decisions(decide) }, close };
+  return { measurements, close };
 }
 
-function decisions(decide: (key: string) => Promise<unknown>): Measurements[string] {
+/** Decisions per second, for all keys in turn. */
+export function concurrent(
+  callers: number,
+  decide: (key: string, nth: number) => unknown,
+): Measurements[string] {
   return async (durationMs) => {
     let next = 0;
-    return perSecond(IN_FLIGHT, durationMs, () => {
+    return perSecond(callers, durationMs, () => {
       next = (next + 1) % KEYS.length;
-      return decide(KEYS[next]!);
+      return decide(KEYS[next]!, next);
     });
   };
 }
