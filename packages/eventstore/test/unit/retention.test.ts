@@ -1,3 +1,4 @@
+import { ManualClock } from '@ds/clock/memory';
 import { type Journal, openJournal, type ReadOptions } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
@@ -47,6 +48,30 @@ it.each([false, true])('a trimmed history is used only on request, inline: %s', 
   };
   await expect(read(sumOf({ inline }))).rejects.toThrow(/'sum'.*acceptsTrimmedHistory: true/);
   expect(await read(sumOf({ inline, acceptsTrimmedHistory: true }))).toEqual([2, 2]);
+});
+
+it('a new read model needs no tombstone that has expired after its last event', async () => {
+  const clock = new ManualClock({ wallMs: 1_000 });
+  await using journal = await openJournal({ store: new MemoryStore(), clock });
+  const pay = (stream: string) =>
+    journal.append([{ stream, records: [{ type: 'paid', data: { amount: 1 } }] }]);
+  await pay('payment/kept');
+  for (const stream of ['payment/gone', 'other/gone']) {
+    await pay(stream);
+    await journal.deleteStream(stream);
+    clock.advance(31 * 24 * 3_600_000);
+  }
+  await expect(recordsOf(journal, { category: 'payment', after: 1 })).rejects.toThrow(/removed/);
+
+  const sum = sumOf();
+  await using events = await openEventStore({
+    store: new MemoryStore(),
+    journal,
+    projections: [sum],
+  });
+  expect((await events.model(sum)).get('all')).toBe(1);
+  const { position: after } = await pay('payment/kept');
+  expect((await events.model(sum, { after })).get('all')).toBe(2);
 });
 
 it('an empty inline read model does not start at the rest of a directly appended stream', async () => {
