@@ -72,7 +72,7 @@ describe('the trace of a saga', () => {
   it('includes its children', async () => {
     const { active, tree } = tracer();
     const parcel = saga('parcel', (ctx) => ctx.step('pack', step));
-    const order = saga('order', (ctx) => ctx.child('box', parcel, undefined));
+    const order = saga('order', (ctx) => ctx.child('box', parcel, undefined, { compensate: null }));
     const place = new Fixture({ sagas: [order, parcel] });
     const sagas = await place.open();
     await place.until(active.run('request', () => sagas.start(order, 'o')));

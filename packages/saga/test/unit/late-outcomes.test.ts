@@ -40,6 +40,8 @@ async function begin(body: Body) {
   return { log, order, sagas, run, [Symbol.asyncDispose]: () => sagas.close() };
 }
 
+const GOES_ON = "a helper waits for 'sleep' and would then go on";
+
 it.each<[string, Body, string]>([
   ['a dropped step fails', (ctx) => void bad(ctx), "'bad' has failed"],
   ['a dropped child fails', (ctx) => void ctx.child('kid', child, undefined), "'kid' has failed"],
@@ -51,39 +53,30 @@ it.each<[string, Body, string]>([
     'sold out',
   ],
   [
-    "a dropped helper's failure leads to a step in its finally block",
-    (ctx, log) => void failing(ctx).finally(() => ship(ctx, log)),
+    'a dropped helper fails after a step in its finally block',
+    (ctx) => void failing(ctx).finally(() => quick(ctx)),
     'sold out',
   ],
+  ['a dropped helper is asleep', (ctx, log) => void later(ctx, log), GOES_ON],
   [
-    "a dropped step's failure leads to a step in its place",
-    (ctx, log) => void bad(ctx).catch(() => ship(ctx, log)),
-    'sold out',
+    'an optional helper is asleep',
+    (ctx, log) => void Promise.allSettled([later(ctx, log)]),
+    GOES_ON,
   ],
-  [
-    'that step is dropped too',
-    (ctx, log) => void bad(ctx).catch(() => void ship(ctx, log)),
-    'sold out',
-  ],
-  [
-    'a dropped helper would sleep after a failure',
-    (ctx) => void bad(ctx).catch(() => ctx.sleep(10)),
-    'sold out',
-  ],
-  [
-    'a dropped helper would clean up after a failure and a success',
-    (ctx) => {
-      const later = ctx.step('later', { run: () => sleep(60) });
-      void Promise.allSettled([bad(ctx), later]).then(() => quick(ctx));
-    },
-    'sold out',
-  ],
-  ['a dropped helper has another step', (ctx, log) => void twoSteps(ctx, log), "'ship' was"],
-  ['a dropped helper is asleep', (ctx, log) => void later(ctx, log), "'ship' was"],
   [
     "a dropped helper is asleep at the function's last step",
     (ctx, log) => [later(ctx, log), slow(ctx)][1],
-    "'ship' was",
+    GOES_ON,
+  ],
+  [
+    'a helper has lost a race in its sleep',
+    (ctx, log) => Promise.race([later(ctx, log), slow(ctx)]),
+    GOES_ON,
+  ],
+  [
+    "a helper's sleep ends while another's step holds the end",
+    (ctx, log) => void [slow(ctx).then(() => 1), ctx.sleep(1).then(() => ship(ctx, log))],
+    GOES_ON,
   ],
   [
     'a dropped helper checks the time after its sleep',
@@ -91,7 +84,7 @@ it.each<[string, Body, string]>([
       const dueMs = ctx.now() + 1e6;
       void ctx.sleepUntil(dueMs).then(async () => ctx.now() > dueMs && (await ship(ctx, log)));
     },
-    "'ship' was",
+    "a helper waits for 'sleep until'",
   ],
   ['a dropped deadline throws', (ctx) => void ctx.sleep(1e6).then(refuse), 'waits were cut short'],
   [
@@ -110,35 +103,12 @@ it.each<[string, Body, string]>([
   [
     'a dropped helper waits for a signal',
     (ctx, log) => void ctx.receive('go').then(() => ship(ctx, log)),
-    "'go' was",
+    "a helper waits for 'go'",
   ],
   [
-    "a dropped helper's step ends together with the function's",
-    (ctx, log) => [quick(ctx), quick(ctx).then(() => ship(ctx, log))][0],
-    "'ship' was",
-  ],
-  [
-    'a dropped helper has a patch',
-    (ctx, log) => void slow(ctx).then(async () => ctx.patched('ship') && (await ship(ctx, log))),
-    "'ship' was",
-  ],
-  [
-    'a microtask asks for a step',
-    (ctx, log) => void slow(ctx).then(() => queueMicrotask(() => ship(ctx, log))),
-    "'ship' was",
-  ],
-  [
-    'a helper ignores every rejection',
-    (ctx) =>
-      void (async () => {
-        for (;;) await slow(ctx).catch(() => {});
-      })(),
-    'more than 10000 operations',
-  ],
-  [
-    'one helper fails while another has work left',
-    (ctx, log) => void [twoSteps(ctx, log), failing(ctx)],
-    "such as an async helper's: sold out",
+    'an optional helper waits for a signal',
+    (ctx) => void ctx.receive('go').catch(() => {}),
+    "a helper waits for 'go'",
   ],
 ])('a saga parks if %s', async (_, body, reason) => {
   await using started = await begin(body);
@@ -149,29 +119,48 @@ it.each<[string, Body, string]>([
   expect(started.log).toEqual([]);
 });
 
+async function expectCompletion(body: Body, shipped: string[]): Promise<void> {
+  await using started = await begin(body);
+  const { run, log, order, sagas } = started;
+  expect([await run.result(), log]).toEqual(['done', shipped]);
+  const history = await Array.fromAsync(sagas.history('o'));
+  expect(await replayFunction(order, history)).toMatchObject({ ending: 'completed' });
+}
+
+it.each<[string, Body]>([
+  ['a dropped helper', (ctx, log) => void twoSteps(ctx, log)],
+  ['an optional helper', (ctx, log) => void Promise.allSettled([bad(ctx), twoSteps(ctx, log)])],
+  ['a helper that lost a race', (ctx, log) => Promise.race([twoSteps(ctx, log), quick(ctx)])],
+  ["a dropped step's fallback", (ctx, log) => void bad(ctx).catch(() => ship(ctx, log))],
+  ['a fallback that drops it', (ctx, log) => void bad(ctx).catch(() => void ship(ctx, log))],
+  [
+    "a helper whose step ends together with the function's",
+    (ctx, log) => [quick(ctx), quick(ctx).then(() => ship(ctx, log))][0],
+  ],
+  [
+    'a helper with a patch',
+    (ctx, log) => void slow(ctx).then(async () => ctx.patched('ship') && (await ship(ctx, log))),
+  ],
+  ['a microtask', (ctx, log) => void slow(ctx).then(() => queueMicrotask(() => ship(ctx, log)))],
+  [
+    'a helper that begins two steps at once',
+    (ctx, log) => void slow(ctx).then(() => Promise.all([quick(ctx), ship(ctx, log)])),
+  ],
+  [
+    'a dropped pivot that waits for another step',
+    (ctx, log) => void [slow(ctx), ctx.pivot('ship', { run: () => log.push('ship') })],
+  ],
+])('the step of %s runs after the function has returned', (_, body) =>
+  expectCompletion(body, ['ship']),
+);
+
 it.each<[string, Body]>([
   ['a dropped step that succeeds', (ctx) => void slow(ctx)],
   ['an optional step', (ctx) => void bad(ctx).catch(() => {})],
   ['an optional helper', (ctx) => void failing(ctx).catch(() => {})],
   ['a step that lost a race', (ctx) => Promise.race([bad(ctx), quick(ctx)])],
-  ['a helper that lost a race', (ctx, log) => Promise.race([twoSteps(ctx, log), quick(ctx)])],
-  [
-    'an optional helper that begins two steps at once',
-    (ctx, log) =>
-      void slow(ctx)
-        .then(() => Promise.all([quick(ctx), ship(ctx, log)]))
-        .catch(() => {}),
-  ],
-  [
-    'an optional failure and another optional helper',
-    (ctx, log) => void Promise.allSettled([bad(ctx), twoSteps(ctx, log)]),
-  ],
-  ['an optional helper that is asleep', (ctx, log) => void Promise.allSettled([later(ctx, log)])],
-  [
-    'a helper that lost a race in its sleep',
-    (ctx, log) => Promise.race([later(ctx, log), slow(ctx)]),
-  ],
   ['a timeout that lost a race', (ctx) => Promise.race([ctx.sleep(1e6).then(refuse), slow(ctx)])],
+  ['a helper that only sleeps after a failure', (ctx) => void bad(ctx).catch(() => ctx.sleep(10))],
   [
     'a reminder that is no longer due',
     async (ctx, log) => {
@@ -189,33 +178,33 @@ it.each<[string, Body]>([
       ),
   ],
   ['a receive that nothing awaits', (ctx) => void ctx.receive('go')],
-  ['an optional helper that waits for a signal', (ctx) => void ctx.receive('go').catch(() => {})],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
   ['a sleep that nothing awaits', (ctx) => void slow(ctx).then(() => void ctx.sleep(1e6))],
-  [
-    'an optional helper that continues after a failure',
-    (ctx, log) =>
-      void bad(ctx)
-        .catch(() => ship(ctx, log))
-        .catch(() => {}),
-  ],
-])('a saga completes beside %s', async (_, body) => {
-  await using started = await begin(body);
-  const { run, log, order, sagas } = started;
-  expect([await run.result(), log]).toEqual(['done', []]);
+])('a saga completes beside %s', (_, body) => expectCompletion(body, []));
 
-  // The previous release would reject a second turn with an end.
-  const history = [];
-  for await (const event of sagas.history('o')) history.push(event);
-  expect(history.filter((event) => event.type === 'turn' && event.end)).toHaveLength(1);
-  expect(await replayFunction(order, history)).toMatchObject({ ending: 'completed' });
+it('a helper that goes on for long shows in the status, and is reported once', async () => {
+  const [problems, last] = [[] as string[], Promise.withResolvers<void>()];
+  const order = saga('order', async (ctx) => {
+    void (async () => {
+      for (let n = 0; n < 120; n += 1) await quick(ctx);
+      await ctx.step('last', { run: () => last.promise });
+    })();
+  });
+  const onProblem = (problem: string) => problems.push(problem);
+  await using sagas = await openMemorySagas({ sagas: [order], onProblem });
+  const run = await sagas.start(order, 'o');
+  await vi.waitFor(
+    async () => expect((await sagas.describe('o')).heldBy).toEqual(['last']),
+    20_000,
+  );
+  last.resolve();
+  await run.result();
+  expect(problems).toEqual([expect.stringContaining("saga 'o' (order) has returned")]);
+  expect(await sagas.describe('o')).not.toHaveProperty('heldBy');
 });
 
-it.each<[string, Body]>([
-  ['without', (ctx) => void failing(ctx)],
-  ['with', (ctx) => void failing(ctx).catch(() => quick(ctx))],
-])('%s a fallback step, a retry parks it again, and a skip lets it end', async (_, body) => {
-  await using started = await begin(body);
+it("a retry parks a helper's failure again, and a skip lets the saga end", async () => {
+  await using started = await begin((ctx) => void failing(ctx));
   const { run, sagas } = started;
   await expect(run.result()).rejects.toThrow('it must not end');
   await sagas.retry('o');
@@ -224,61 +213,48 @@ it.each<[string, Body]>([
   expect(await sagas.result('o')).toBe('done');
 });
 
-it.each<[string, Body, string]>([
-  ['the same code', (ctx) => void failing(ctx), 'SAGA_PARKED'],
-  ['code that awaits the failure too late', failing, 'SAGA_PARKED'],
-  ['code that catches it', (ctx) => void failing(ctx).catch(() => {}), 'done'],
-  ['code that awaits and ignores it', (ctx) => failing(ctx).catch(() => {}), 'done'],
-  ['code that reacts with a step', (ctx) => failing(ctx).catch(() => quick(ctx)), 'SAGA_PARKED'],
-  ['code that then sleeps', (ctx) => failing(ctx).catch(() => ctx.sleep(1)), 'SAGA_PARKED'],
-  ['code that has another result', (ctx) => failing(ctx).catch(() => 'unpaid'), 'SAGA_PARKED'],
-])('a restart with %s decides again', async (_, deployed, expected) => {
-  const store = new MemoryStore();
-  const outcomes = [];
-  for (const body of [(ctx: SagaContext) => void failing(ctx), deployed]) {
-    const order = saga('order', async (ctx) => (await body(ctx, [])) ?? 'done');
+/** Runs `before` until it parks, and retries the saga under `deployed`. */
+async function redeployed(before: Body, deployed: Body) {
+  const [store, log, outcomes] = [new MemoryStore(), [], [] as unknown[]];
+  for (const body of [before, deployed]) {
+    const order = saga('order', async (ctx) => (await body(ctx, log)) ?? 'done');
     await using sagas = await openSagas({ store, sagas: [order] });
     if (outcomes.length === 0) await sagas.start(order, 'o');
-    // The worker may have retried it already.
-    else await sagas.retry('o').catch(({ code }) => expect(code).toBe('SAGA_NOT_POSSIBLE'));
+    else await sagas.retry('o');
     outcomes.push(await sagas.result('o').catch(({ code }) => code));
   }
-  expect(outcomes).toEqual(['SAGA_PARKED', expected]);
-});
+  expect(outcomes[0]).toBe('SAGA_PARKED');
+  return [outcomes[1], log];
+}
 
 it.each<[string, Body, string]>([
-  ['a catch', (ctx, log) => void Promise.allSettled([twoSteps(ctx, log)]), 'done'],
-  ['an await', twoSteps, 'SAGA_PARKED'],
-  [
-    'an await that ignores errors',
-    async (ctx, log) => void (await Promise.allSettled([twoSteps(ctx, log)])),
-    'SAGA_PARKED',
-  ],
-])(
-  'after a dropped helper has parked it, a deploy of %s runs no step',
-  async (_, fixed, expected) => {
-    const [store, log] = [new MemoryStore(), []];
-    const define = (body: Body) => saga('order', async (ctx) => (await body(ctx, log)) ?? 'done');
-    const before = define((ctx) => void twoSteps(ctx, log));
-    const first = await openSagas({ store, sagas: [before] });
-    await expect((await first.start(before, 'o')).result()).rejects.toThrow(
-      'catches that rejection',
-    );
-    await first.close();
+  ['the same code', (ctx) => void failing(ctx), 'SAGA_PARKED'],
+  ['code that awaits the failure', failing, 'SAGA_COMPENSATED'],
+  ['code that catches it', (ctx) => void failing(ctx).catch(() => {}), 'done'],
+  ['code that awaits and ignores it', (ctx) => failing(ctx).catch(() => {}), 'done'],
+  ['code that reacts with a step', (ctx) => failing(ctx).catch(() => quick(ctx)), 'done'],
+  ['code that then sleeps', (ctx) => failing(ctx).catch(() => ctx.sleep(1)), 'done'],
+  ['code that has another result', (ctx) => failing(ctx).catch(() => 'unpaid'), 'unpaid'],
+])("after a helper's failure, a restart with %s decides again", async (_, deployed, expected) => {
+  expect(await redeployed((ctx) => void failing(ctx), deployed)).toEqual([expected, []]);
+});
 
-    await using second = await openSagas({ store, sagas: [define(fixed)] });
-    await second.retry('o').catch(({ code }) => expect(code).toBe('SAGA_NOT_POSSIBLE'));
-    expect([await second.result('o').catch(({ code }) => code), log]).toEqual([expected, []]);
-  },
-);
+const soon: Body = (ctx, log) => ctx.sleep(30).then(async () => void (await ship(ctx, log)));
 
-it('a saga that has returned passes a new patch by', async () => {
+it.each<[string, Body, string[]]>([
+  ['awaits', soon, ['ship']],
+  ['stops', (ctx) => void ctx.sleep(30).then(() => {}), []],
+])('a saga ends under code that %s the sleeping helper which parked it', async (_, fixed, log) => {
+  expect(await redeployed((ctx, log) => void soon(ctx, log), fixed)).toEqual(['done', log]);
+});
+
+it("newer code that awaits a saga's dropped child goes on after it", async () => {
   const store = new MemoryStore();
   const waiting = saga('waiting', (ctx) => ctx.receive('go'));
   const before = saga('order', async (ctx) => void ctx.child('kid', waiting, undefined));
   const after = saga('order', async (ctx) => {
     await ctx.child('kid', waiting, undefined);
-    if (ctx.patched('survey')) await quick(ctx);
+    if (ctx.patched('survey')) return ctx.step('survey', { run: () => 'sent' });
   });
   const first = await openSagas({ store, sagas: [before, waiting] });
   await first.start(before, 'o');
@@ -287,7 +263,7 @@ it('a saga that has returned passes a new patch by', async () => {
 
   await using second = await openSagas({ store, sagas: [after, waiting] });
   await second.signal('o/kid', 'go');
-  await expect(second.result('o')).resolves.toBeUndefined();
+  expect(await second.result('o')).toBe('sent');
 });
 
 it('an operator can compensate it', async () => {
