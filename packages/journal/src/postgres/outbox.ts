@@ -26,7 +26,7 @@ import { query, RolledBack, transact } from './client.ts';
 import type { Database } from './connection.ts';
 import { prepareRows } from './prepared-rows.ts';
 import type { History } from './rollback-detection.ts';
-import { inspectTables } from './tables.ts';
+import { HAS_INSERTED, inspectTables } from './tables.ts';
 
 const PREFIX = 'ds-inbox/';
 /** The limits of one relay transaction. A larger row is relayed on its own. */
@@ -134,7 +134,8 @@ export class Outbox {
   async insert(write: GuardedWrite, { stream, records }: StreamWrite): Promise<void> {
     const [inserted] = await write(
       (guard) => `INSERT INTO ${this.#schema}.ds_outbox (stream, records) SELECT $1::text, $2::text
-       WHERE ${guard} RETURNING txid_current()::text AS xid`,
+       WHERE ${guard} AND set_config('${HAS_INSERTED}', 'on', true) = 'on'
+       RETURNING txid_current()::text AS xid`,
       [stream, JSON.stringify(records)],
     );
     if (inserted === undefined) throw hasEnded();

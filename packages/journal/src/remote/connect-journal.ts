@@ -21,6 +21,7 @@ import type {
   Appended,
   AppendOptions,
   CheckpointUpdate,
+  DeleteStreamOptions,
   Journal,
   ReadOptions,
   Retention,
@@ -30,6 +31,7 @@ import { type Page, Pages } from '../pages.ts';
 import {
   checkAppendOptions,
   checkCheckpointUpdate,
+  checkDeletion,
   checkReadOptions,
   checkRetention,
   checkWrites,
@@ -137,9 +139,13 @@ class RemoteJournal implements Journal<never> {
     return (await this.#call(['head', stream])) as number;
   }
 
-  async deleteStream(stream: string): Promise<void> {
-    argument('deleteStream: the stream', stream, streamName);
-    await this.#write(['deleteStream', stream]);
+  async deleteStream(stream: string, options?: DeleteStreamOptions): Promise<void> {
+    const throughPosition = checkDeletion(stream, options);
+    await this.#write([
+      'deleteStream',
+      stream,
+      ...(throughPosition === undefined ? [] : [{ throughPosition }]),
+    ]);
   }
 
   async retain(stream: string, retention: Retention): Promise<number> {

@@ -17,6 +17,7 @@ import { measurePlain } from '@ds/transport/internal';
 import { JournalError } from '../errors.ts';
 import type {
   CheckpointUpdate,
+  DeleteStreamOptions,
   Journal,
   JournalRecord,
   ReadOptions,
@@ -153,7 +154,7 @@ class JournalServer implements ServedJournal {
       case 'head':
         return journal.head(first as string);
       case 'deleteStream':
-        return journal.deleteStream(first as string);
+        return journal.deleteStream(first as string, second as DeleteStreamOptions | undefined);
       case 'retain':
         return journal.retain(first as string, second as Retention);
       case 'checkpoint':

@@ -53,7 +53,7 @@ function operate(transaction: Transaction, operation: Operation, now: number): r
   switch (operation[0]) {
     case 'delete': {
       const appender = new Appender(transaction, readEnd(transaction));
-      appender.deleteStream(operation[1], now);
+      appender.deleteStream(operation[1], now, operation[2]);
       appender.finish();
       return [];
     }

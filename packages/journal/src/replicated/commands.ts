@@ -35,7 +35,7 @@ import {
 } from '../validate.ts';
 
 export type Operation =
-  | readonly ['delete', stream: string]
+  | readonly ['delete', stream: string, throughPosition?: number]
   /** One step of purging deleted streams and expiring tombstones. */
   | readonly ['clear', from: number]
   | readonly ['retain', stream: string, retention: Retention]
@@ -133,8 +133,11 @@ function checkOperation(given: unknown): Operation {
   switch (name) {
     case 'clear':
       return [name, argument('clear: from', first, integer(0))];
-    case 'delete':
-      return [name, argument('delete: the stream', first, streamName)];
+    case 'delete': {
+      const stream = argument('delete: the stream', first, streamName);
+      if (second === undefined) return [name, stream];
+      return [name, stream, argument('delete: the position', second, integer(0))];
+    }
     case 'retain': {
       const retention = checkRetention(second as Retention);
       return [name, argument('retain: the stream', first, streamName), retention];
