@@ -9,9 +9,8 @@ import { type Inbox, messageRecord } from './inbox.ts';
 import { inboxStreamsOf } from './stream-names.ts';
 
 /**
- * A stream is deleted unconditionally, and senders expect no version. But they append only to a saga
- * that they have just seen running. So, as with the lease in retention.ts, the deletion is safe unless
- * a sender's append takes this long.
+ * Senders expect no version, but they append only to a saga that they have just seen running. So after
+ * this time, no further message is expected for the ended saga.
  */
 const SENDERS_DONE_MS = 35_000;
 

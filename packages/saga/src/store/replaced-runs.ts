@@ -62,12 +62,12 @@ export class ReplacedRuns<Tx> {
       const fits = JSON.stringify(results).length <= MAX_RESULTS_LENGTH && isShallowEnough(run);
       return { type: 'replaced', data: { format: 1, ...(fits ? run : rest) } };
     });
-    return { stream: streamOf(id), records };
+    return { stream: replacedStreamOf(id), records };
   }
 
   /** The newest outcome that matches. */
   async find(id: string, matches: (run: ReplacedRun) => boolean): Promise<ReplacedRun | undefined> {
-    const found = await newestMatch(this.#journal, { stream: streamOf(id) }, matches);
+    const found = await newestMatch(this.#journal, { stream: replacedStreamOf(id) }, matches);
     return found && (freshFrozenCopy('a record', found) as ReplacedRun);
   }
 
@@ -76,7 +76,7 @@ export class ReplacedRuns<Tx> {
     const missing = new Set(runs);
     const outcomes = new Map<RunId, ReplacedRun>();
     if (missing.size === 0) return outcomes;
-    await newestMatch(this.#journal, { stream: streamOf(id) }, (outcome: ReplacedRun) => {
+    await newestMatch(this.#journal, { stream: replacedStreamOf(id) }, (outcome: ReplacedRun) => {
       // Only `UNKNOWN_RUN` can occur twice.
       if (!outcomes.has(outcome.run)) {
         outcomes.set(outcome.run, freshFrozenCopy('a record', outcome) as ReplacedRun);
@@ -88,17 +88,11 @@ export class ReplacedRuns<Tx> {
   }
 
   async trim(id: string): Promise<void> {
-    await this.#journal.retain(streamOf(id), { maxRecords: KEPT_RUNS });
-  }
-
-  /** Call it before the history is deleted, so that an interrupted removal comes here again. */
-  async remove(id: string): Promise<void> {
-    const stream = streamOf(id);
-    if ((await this.#journal.head(stream)) > 0) await this.#journal.deleteStream(stream);
+    await this.#journal.retain(replacedStreamOf(id), { maxRecords: KEPT_RUNS });
   }
 }
 
 /** In a category that the members of a cluster grant to saga workers. */
-function streamOf(id: string): string {
+export function replacedStreamOf(id: string): string {
   return `saga-receipt/runs/${id}`;
 }

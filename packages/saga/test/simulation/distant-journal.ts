@@ -35,7 +35,7 @@ export function distant(
         yield page;
       }
     },
-    deleteStream: (stream) => ask(() => journal.deleteStream(stream)),
+    deleteStream: (...args) => ask(() => journal.deleteStream(...args)),
     retain: (...args) => ask(() => journal.retain(...args)),
     checkpoint: (follower) => ask(() => journal.checkpoint(follower)),
     moveCheckpoint: (...args) => ask(() => journal.moveCheckpoint(...args)),

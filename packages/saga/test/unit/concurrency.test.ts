@@ -29,7 +29,7 @@ async function distant({ store, clock }: Fixture): Promise<Journal> {
       yield* embedded.read(...args);
     },
     head: (stream: string) => embedded.head(stream),
-    deleteStream: (stream: string) => embedded.deleteStream(stream),
+    deleteStream: (...args) => embedded.deleteStream(...args),
     close: () => embedded.close(),
   });
 }

@@ -20,7 +20,7 @@ async function limited(definition: Definition, input?: string) {
     read: (options) => inner.read(options),
     head: (stream) => inner.head(stream),
     retain: (stream, limits) => inner.retain(stream, limits),
-    deleteStream: (stream) => inner.deleteStream(stream),
+    deleteStream: (...args) => inner.deleteStream(...args),
   } satisfies Partial<Journal> as unknown as Journal;
   const sagas = await place.openBeside({ journal });
   const handle = await place.until(sagas.start(definition as never, 's', input as never));

@@ -30,7 +30,7 @@ async function shared() {
       read: (options) => inner.read(options),
       head: (stream) => inner.head(stream),
       retain: (stream, limits) => inner.retain(stream, limits),
-      deleteStream: (stream) => inner.deleteStream(stream),
+      deleteStream: (...args) => inner.deleteStream(...args),
     } as Journal;
     return place.openBeside({ journal, sagas });
   };

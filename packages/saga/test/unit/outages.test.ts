@@ -29,7 +29,7 @@ async function shared() {
       },
       head: (stream) => inner.head(stream),
       retain: (stream, limits) => inner.retain(stream, limits),
-      deleteStream: (stream) => inner.deleteStream(stream),
+      deleteStream: (...args) => inner.deleteStream(...args),
     } satisfies Partial<Journal> as unknown as Journal;
     return { link, sagas: await place.openBeside({ journal, sagas }) };
   };

@@ -58,7 +58,7 @@ it('a database outage delays sagas and loses none (dbos-inc/dbos-transact-py#716
       return journal.read(options);
     },
     head: (stream) => journal.head(stream),
-    deleteStream: (stream) => journal.deleteStream(stream),
+    deleteStream: (...args) => journal.deleteStream(...args),
     retain: (...args) => journal.retain(...args),
     checkpoint: (follower) => journal.checkpoint(follower),
     moveCheckpoint: (...args) => journal.moveCheckpoint(...args),

@@ -236,7 +236,7 @@ it('a saga that a client gave to a dead worker has not been attempted', async ()
       },
       head: (stream) => inner.head(stream),
       retain: (stream, limits) => inner.retain(stream, limits),
-      deleteStream: (stream) => inner.deleteStream(stream),
+      deleteStream: (...args) => inner.deleteStream(...args),
     };
     return place.openBeside({ journal: { ...journal, store: null } as Journal, sagas });
   };

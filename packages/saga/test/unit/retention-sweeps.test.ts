@@ -88,7 +88,7 @@ it.each(STREAMS)(
       await deleteStream(stream);
     });
     await sweep('first');
-    expect(deletions).toHaveBeenLastCalledWith(failing);
+    expect(deletions).toHaveBeenLastCalledWith(failing, expect.anything());
 
     deletions.mockRestore();
     await sweep('second');

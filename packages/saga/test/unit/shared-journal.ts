@@ -70,7 +70,7 @@ export async function sharedJournal(): Promise<SharedJournal> {
       },
       head: (stream) => alive(() => inner.head(stream)),
       retain: (stream, limits) => alive(() => inner.retain(stream, limits)),
-      deleteStream: (stream) => alive(() => inner.deleteStream(stream)),
+      deleteStream: (...args) => alive(() => inner.deleteStream(...args)),
     } satisfies Partial<Journal> as unknown as Journal;
     const seed = ++joined / 100;
     const all = { journal, sagas, clock: place.clock, leaseMs: LEASE_MS, random: () => seed };
