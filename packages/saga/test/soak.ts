@@ -16,6 +16,7 @@ import { runNeighbours } from './simulation/neighbours.ts';
 import { runOrders } from './simulation/orders.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
+import { runThrottles } from './simulation/throttles.ts';
 
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
@@ -27,6 +28,7 @@ export const scenarios: readonly string[] = [
   'limits',
   'orders',
   'jobs',
+  'throttles',
 ];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
@@ -36,6 +38,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
   if (scenario === 'limits') return soak(options, runLimits);
   if (scenario === 'orders') return soak(options, runOrders);
   if (scenario === 'jobs') return soak(options, runJobs);
+  if (scenario === 'throttles') return soak(options, runThrottles);
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
@@ -44,6 +47,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
     ...prefixed('crowds', await runCrowds(seed)),
     ...prefixed('orders', await runOrders(seed)),
     ...prefixed('jobs', await runJobs(seed)),
+    ...prefixed('throttles', await runThrottles(seed)),
     ...prefixed('limits', await runLimits(seed)),
   }));
 }

@@ -2,7 +2,8 @@
  * Jobs of one empty step under a limit of 2 for each of three tenants, against DBOS's partitioned queue.
  * A web process enqueues them, and two workers run them, on a private PostgreSQL.
  * `--costs` counts our queries behind a backlog and with five workers instead. `--paid` times paid
- * jobs behind a backlog (paid.ts), and `--listing` times `find` and `watch` (listing.ts).
+ * jobs behind a backlog (paid.ts), `--listing` times `find` and `watch` (listing.ts), and `--throttled`
+ * measures a throttle (throttled.ts).
  */
 import type { Bench } from '../bench.ts';
 import { runProgram } from '../rounds.ts';
@@ -22,6 +23,8 @@ export const bench: Bench = {
       JSON.parse(await runProgram([process.execPath, `${folder}/ours.js`, '--costs'])),
     paid: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/paid.js`])),
+    throttled: async ({ folder }) =>
+      JSON.parse(await runProgram([process.execPath, `${folder}/throttled.js`])),
     listing: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/listing.js`])),
   },

@@ -29,43 +29,22 @@ function report(name: string, context: Context, hangs = false): Promise<void> {
 const ends = (name: string) => (context: Context) => report(name, context);
 const hangs = (name: string) => (context: Context) => report(name, context, isDoomed);
 
-async function failingHelper(ctx: SagaContext): Promise<void> {
-  await ctx.step('reserve', {
-    async run(context) {
-      await report('reserve', context);
-      throw new NonRetryableError('sold out');
-    },
-  });
-}
+const line = saga('line', (ctx) =>
+  ctx.step('reserve', { run: hangs('reserve'), compensate: ends('release') }),
+);
 
 const sagas = [
-  saga('bug', async (ctx) => {
+  line,
+  saga('undone', async (ctx) => {
     await ctx.step('reserve', { run: ends('reserve'), compensate: hangs('release') });
-    await ctx.step('charge', { run: ends('charge'), compensate: ends('refund') });
-    throw new TypeError('total is not a function');
-  }),
-  saga('date', async (ctx) => {
-    const run = (context: Context) => report('book', context).then(() => new Date());
-    await ctx.step('book', { run, compensate: hangs('cancel') });
-  }),
-  saga('refusal', async (ctx) => {
-    await ctx.step('reserve', { run: ends('reserve'), compensate: ends('release') });
-    await ctx.pivot('charge', {
-      async run(context) {
-        await report('charge', context, isDoomed && context.attempt > 1);
-        throw isDoomed ? new Error('no reply') : new NonRetryableError('already charged');
-      },
-    });
+    throw new NonRetryableError('declined');
   }),
   saga('helper', async (ctx: SagaContext) => {
-    void failingHelper(ctx);
-    await ctx.step('pack', { run: hangs('pack') });
-    await ctx.pivot('ship', { run: ends('ship') });
+    void ctx
+      .step('invoice', { run: hangs('invoice') })
+      .then(() => ctx.step('mail', { run: ends('mail') }));
   }),
-  saga('shipping', async (ctx: SagaContext) => {
-    void failingHelper(ctx);
-    await ctx.pivot('ship', { run: hangs('ship') });
-  }),
+  saga('parent', (ctx) => ctx.child('tea', line, undefined)),
   saga('builder')
     .step('reserve', { run: ends('reserve'), compensate: null })
     .pivot('charge', { run: hangs('charge') }),

@@ -20,11 +20,9 @@ import type { Call } from './saga-killed-worker.ts';
 const PATIENT = { timeout: 60_000 };
 /** Each saga has its name as its id. */
 const ENDINGS = {
-  bug: 'compensated',
-  date: 'compensated',
-  refusal: 'completed',
-  helper: 'compensated',
-  shipping: 'abandoned',
+  undone: 'compensated',
+  helper: 'completed',
+  parent: 'abandoned',
   builder: 'completed',
   retried: 'completed',
   'null-input': 'completed',
@@ -69,13 +67,10 @@ describeWithPostgres('sagas that were killed on the previous release', () => {
       await old.retry('retried');
       const interrupted = (): Call[] => before.filter(({ hangs }) => hangs);
       await expect.poll(interrupted, PATIENT).toHaveLength(IDS.length);
-      await expect
-        .poll(async () => (await old.describe('helper')).steps.reserve, PATIENT)
-        .not.toBe('running');
       doomed.kill('SIGKILL');
       await once(doomed, 'exit');
 
-      // This transaction begins while the outbox has no trigger, and ends after the migration has begun.
+      // This transaction begins under the outbox's old trigger, and ends after the migration has begun.
       const transaction = await pool.connect();
       await transaction.query('BEGIN');
       await old.startByName('committed', 'committed', null, { transaction });
@@ -88,24 +83,21 @@ describeWithPostgres('sagas that were killed on the previous release', () => {
 
       const [, after] = await launch(ROOT, 'works');
       await using sagas = await current.openPostgresSagas(options);
-      // The previous release would have undone the first order, and completed the others, whose
-      // reservations have failed. The pivot of the last one was running, and so ends first.
-      for (const id of ['refusal', 'helper', 'shipping']) {
-        await expect(sagas.result(id)).rejects.toMatchObject({ code: 'SAGA_PARKED' });
-      }
-      await sagas.skip('refusal', 'charge');
-      await sagas.compensate('helper');
-      await sagas.abandon('shipping');
+      // The previous release would have completed this one, whose child has a compensation.
+      await expect(sagas.result('parent')).rejects.toMatchObject({ code: 'SAGA_PARKED' });
+      await sagas.abandon('parent');
 
       for (const [id, ending] of Object.entries(ENDINGS)) {
         await expect.poll(() => sagas.describe(id), PATIENT).toMatchObject({ id, ending });
       }
-      expect(await sagas.result('null-input')).toBe('default');
+      expect(await sagas.result('null-input')).toBeNull();
       expect(await sagas.result('committed')).toEqual(['Oslo', 'Rome']);
 
       const keysOf = (calls: Call[]) => calls.map(({ call, key }) => `${call} ${key}`).sort();
-      expect(keysOf(after)).toEqual(keysOf(interrupted()));
-      // The previous release has begun the count again at the operator's retry.
+      // The previous release would have dropped this step of a helper.
+      const repeated = after.filter(({ call }) => call !== 'helper mail');
+      expect(after).toHaveLength(repeated.length + 1);
+      expect(keysOf(repeated)).toEqual(keysOf(interrupted()));
       expect(after.find(({ call }) => call === 'retried ship')!.attempt).toBeGreaterThan(2);
       for (const { call, attempt } of after) {
         const earlier = before.filter((each) => each.call === call).map((each) => each.attempt);

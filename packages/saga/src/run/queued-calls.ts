@@ -37,6 +37,8 @@ export interface Before {
   /** What was due, or was waiting for a retry, a signal or an operator. */
   readonly actions: readonly Action[];
   readonly queued: readonly string[];
+  /** A takeover leaves this map as it was, and gives the core a new one. */
+  readonly throttled: RunCore['throttled'];
 }
 
 export function isCall(action: Action): action is Action & Effect {
@@ -46,9 +48,12 @@ export function isCall(action: Action): action is Action & Effect {
 /** The calls for which `queued` is worth the append of `admitted` that it costs later. */
 export function queueableCalls(
   actions: readonly Action[],
+  { throttled }: Pick<RunCore, 'throttled'>,
   { isOwn, isShared }: Appender,
 ): readonly Effect[] {
-  const calls = actions.filter(isCall);
+  const calls = actions.filter(
+    (each): each is Action & Effect => isCall(each) && !throttled?.has(each.step),
+  );
   if (isOwn && isShared) return calls;
 
   // A crash rolls a transaction back, so only a full owner has a reason to queue one. Another process

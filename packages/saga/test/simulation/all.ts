@@ -11,3 +11,4 @@ export { runOrders } from './orders.ts';
 export { runRepeatedSignals } from './repeated-signals.ts';
 export { runRequests } from './requests.ts';
 export { runRounds } from './rounds.ts';
+export { runThrottles } from './throttles.ts';

@@ -24,6 +24,8 @@ async function pagesRead(backlog: number, isFull: boolean, call: 'recheck' | 'wa
     clock,
     owners: () => undefined,
     isFull: () => isFull,
+    fronts: { hasSleepers: false, async readFronts() {} },
+    isCut: () => false,
     async onDue() {},
     onIdle() {},
     onError: (error) => expect.unreachable(String(error)),

@@ -73,7 +73,7 @@ describe('an order that allows three cards', () => {
     const run = await started(order, 'tea');
     await run.signal('card', 'bad');
     await run.restart();
-    expect(await run.status()).toMatchObject({ state: 'asleep', progress: { tries: 1 } });
+    expect(await run.status()).toMatchObject({ state: 'waiting', progress: { tries: 1 } });
     await run.signal('card', 'good');
     expect(await run.result()).toBe('tea shipped');
     expect(log).toEqual(['reserve', 'bad', 'good']);

@@ -5,6 +5,8 @@ import type { Ownership } from '../../run/ownership.ts';
 import type { Definitions } from '../../store/definitions.ts';
 import type { HistoryStore } from '../../store/history-store.ts';
 import type { RunIndex } from '../../store/run-index.ts';
+import type { StoredLines } from '../lines/stored-lines.ts';
+import type { Throttles } from '../throttles/throttles.ts';
 import type { RunDriver } from './run-driver.ts';
 
 /** What the parts of a worker have in common. executor.ts assembles it. */
@@ -17,6 +19,9 @@ export interface Worker<Tx> {
   readonly ownership: Ownership;
   /** Whether other workers may share the journal. */
   readonly isShared: boolean;
+  /** Undefined for an index without lines. */
+  readonly lines: StoredLines<Tx> | undefined;
+  readonly throttles: Throttles<Tx>;
   /** The sagas in memory. */
   readonly runs: RunDriver<Tx>;
 }

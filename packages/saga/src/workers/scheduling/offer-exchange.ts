@@ -15,7 +15,7 @@
 import type { Timer } from '@ds/clock';
 import type { Offers } from '../../run/ownership.ts';
 import type { Worker } from '../execution/worker.ts';
-import type { Line, Waiting } from './slot-pool.ts';
+import type { SlotLine, Waiting } from './slot-pool.ts';
 
 /** A record offers this many sagas of each name. */
 const OFFERS_PER_NAME = 16;
@@ -24,7 +24,7 @@ const DELAY_MS = 200;
 
 export class OfferExchange<Tx> {
   readonly #worker: Worker<Tx>;
-  readonly #line: Line;
+  readonly #line: SlotLine;
   readonly #leaseMs: number;
   readonly #onOffers: () => void;
   /** By worker, the entries of this worker's line that it has last offered. */
@@ -35,7 +35,7 @@ export class OfferExchange<Tx> {
   #timer: Timer | undefined;
 
   /** @param onOffers called when offers have joined the line */
-  constructor(worker: Worker<Tx>, line: Line, leaseMs: number, onOffers: () => void) {
+  constructor(worker: Worker<Tx>, line: SlotLine, leaseMs: number, onOffers: () => void) {
     this.#worker = worker;
     this.#line = line;
     this.#leaseMs = leaseMs;

@@ -93,6 +93,8 @@ function facts(status) {
     priorityMs && row('Priority', priorityOf(priorityMs)),
     progress && row('Progress', progress),
     status.waitingForPlace && row('Waits for a place', (key ? 'key ' + key + ', ' : '') + 'behind ' + ahead.toLocaleString('en')),
+    ...Object.entries(status.throttled ?? {}).slice(0, 10).map(([step, name]) => row('Waits for a throttle', nameOf(step) + ', at ' + name)),
+    status.heldBy && row('Has returned, but its helpers wait for', status.heldBy.map(nameOf).join(', ')),
     holders.length > 0 && row('Places are held by', ...holders.map(({ id, state }) => link(id, id + ' (' + state + ')'))),
     unreadSignals.length > 0 && row('Unread signals', unreadSignals.map(counted).join(', ')),
     ...refusedSignals.map((each) => row('Refused ' + counted(each), each.reason)),

@@ -21,6 +21,8 @@ function afterFailure({ verdict, atMs }) {
   return verdict === 'park' ? ' It waits for an operator.' : '';
 }
 
+const stepsIn = (steps) => (steps.length > 3 ? steps.length.toLocaleString('en') + ' steps' : steps.map(nameOf).join(', '));
+
 /** For each type of event: its tone, its sentence and its data. Other types are bookkeeping. */
 const SENTENCES = {
   started: ({ round, input }) => ['', round > 1 ? 'Round ' + round + ' began' : 'The saga began', { Input: input }],
@@ -45,6 +47,7 @@ const SENTENCES = {
   'signals-refused': ({ reason }) => ['failed', 'Unread signals were refused: ' + reason],
   turn: ({ end }) => end?.type === 'threw' && ['failed', 'The saga threw: ' + end.error.message],
   resumed: ({ quarantined }) => !quarantined && ['', 'A worker took the saga over'],
+  throttled: ({ steps, throttle }) => ['waited', stepsIn(steps) + ' began to wait for the throttle ' + throttle],
   stranded: ({ reason }) => ['parked', 'The saga was parked: ' + reason],
   'cancel-requested': ({ reason }) => ['', 'Cancellation was requested: ' + reason],
   cancelled: ({ reason }) => ['undone', 'Compensation was ordered: ' + reason],

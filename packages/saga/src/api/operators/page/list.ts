@@ -114,7 +114,7 @@ function rowOf(entry) {
   const age = minutes < 1 ? 'under a minute' : minutes < 2 ? '1 min' : span(minutes * 60000);
   const priority = priorityMs ? 'priority: ' + priorityOf(priorityMs) : '';
   const summary = saga && saga + ', began ' + age + ' ago';
-  const due = state === 'asleep' && entry.atMs > 0 ? 'until ' + time(entry.atMs) : '';
+  const due = (state === 'asleep' || state === 'waiting') && entry.atMs > 0 ? 'until ' + time(entry.atMs) : '';
   return { id, state: ending ?? state, summary, priority, progress: [due, progress].filter(Boolean).join('; '), reason };
 }
 
