@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { connectRaftGroup, type MemberChange, type RaftMember } from '../../src/index.ts';
+import { type MemberChange, RaftClient, type RaftMember } from '../../src/index.ts';
+import { CODECS } from '../../src/member/codec.ts';
 import { openApplyingMember } from '../applying-member.ts';
 
 export interface Replacement {
@@ -99,18 +100,14 @@ export async function runReplacement(
       return { stop: () => member.close() };
     };
   const takeOrders = async ({ transport, clock, random }: NodeEnvironment) => {
-    const members = [...OLD_HOSTS, ...NEW_HOSTS];
-    const group = connectRaftGroup<RaftMember<Command, number>>({
-      members,
-      transport,
-      clock,
-      random,
-      onProblem() {},
-    });
+    // It sends nothing but its orders, so the seeds that pin a race between members do not depend on it.
+    const servers = [...OLD_HOSTS, ...NEW_HOSTS];
+    const client = new RaftClient({ servers, transport, clock, random, onProblem() {} });
+    const { encode, decode } = CODECS.json;
     for (let n = 0; ; n += 1) {
       while (isIdle) await sleep(clock, 100);
       try {
-        told[`o${n}`] = await group.propose(`o${n}`);
+        told[`o${n}`] = decode(await client.propose(encode('the order', `o${n}`))) as number;
         orders += 1;
       } catch (error) {
         if (remedy === undefined || Object(error).code !== 'RAFT_DIVERGED') throw error;
