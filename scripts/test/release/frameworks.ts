@@ -212,7 +212,8 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
         expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
         expect((await fetch(`${one}/limited`)).status).toBe(429);
 
-        for (const status of [307, 429]) {
+        // A thrown redirect is a success, so it does not use up the limit of one failure.
+        for (const status of [307, 307]) {
           const login = await fetch(`${one}/api/login`, { method: 'POST', redirect: 'manual' });
           expect(login.status).toBe(status);
         }

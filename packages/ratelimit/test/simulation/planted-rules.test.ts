@@ -72,6 +72,12 @@ const BUGS: Record<
     'if (this.#allowsAll) return',
     'return',
   ],
+  'a process prefetches all that it may need': [
+    'callersAreKilled',
+    'leases/lease-client.ts',
+    'burst, expendable, growth',
+    'burst, growth',
+  ],
   'eviction samples neighbours': [
     'floodOfKeys',
     'key-table.ts',

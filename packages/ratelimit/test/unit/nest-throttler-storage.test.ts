@@ -46,12 +46,17 @@ it('whenUnavailable decides while Redis is unreachable', async () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const fail = () => Promise.reject(new Error('connection refused'));
-  const twice = async (whenUnavailable: 'local' | 'allow' | 'deny') => {
+  const twice = async (whenUnavailable?: 'local' | 'allow' | 'deny') => {
     const client = { eval: fail, evalsha: fail };
-    const storage = new NestThrottlerStorage({ client, name: 'shop', whenUnavailable });
+    const storage = new NestThrottlerStorage({
+      client,
+      name: 'shop',
+      ...(whenUnavailable && { whenUnavailable }),
+    });
     await storage.increment('ada', 3_600_000, 1, 0, 'default');
     return (await storage.increment('ada', 3_600_000, 1, 0, 'default')).isBlocked;
   };
   expect([await twice('local'), await twice('allow')]).toEqual([true, false]);
+  await expect(twice()).rejects.toMatchObject({ code: 'RATELIMIT_UNAVAILABLE' });
   await expect(twice('deny')).rejects.toMatchObject({ code: 'RATELIMIT_UNAVAILABLE' });
 });
