@@ -1,18 +1,30 @@
-/** Finds files that hold a saved text of release 0.1.0, whatever their names. */
+/** The converter of a format whose data is one whole file, whatever its name. */
 import { join } from 'node:path';
-import type { FileSystem } from '@ds/storage';
-import { compareBytes } from '@ds/storage/internal';
-import type { Converter, Scan, Unit } from '../converter.ts';
-import { MigrateError } from '../errors.ts';
-import { HEADER_BYTES, isOldFormat, readArchive } from './archive.ts';
-import { convertSavedText, loadText } from './saved-text.ts';
+import { compareBytes, readFirstBytes, readWholeFile } from '@ds/storage/internal';
+import type { Converter, Scan, Unit } from './converter.ts';
+import { MigrateError } from './errors.ts';
 
-export const savedTextConverter: Converter = {
-  detect: (scan) =>
-    scan.directories.flatMap(({ path, files }) =>
-      files.filter((name) => isOldText(scan, join(path, name))).map((name) => unitOf(path, name)),
-    ),
-};
+export interface FileFormat {
+  /** The format's name in messages. */
+  readonly kind: string;
+  /** How many of a file's first bytes `recognizes` needs. */
+  readonly headerBytes: number;
+  recognizes(header: Uint8Array): boolean;
+  convert(original: Uint8Array): Uint8Array;
+  /** Compares the contents, unless `convert` has done that. */
+  isEqual?(original: Uint8Array, converted: Uint8Array): boolean;
+}
+
+export function fileConverter(format: FileFormat): Converter {
+  return {
+    detect: (scan) =>
+      scan.directories.flatMap(({ path, files }) =>
+        files
+          .filter((name) => hasFormat(scan, join(path, name), format))
+          .map((name) => unitOf(path, name, format)),
+      ),
+  };
+}
 
 /** Why an unrelated file may fail to open, by the code of the system error. */
 const SKIP_REASONS = new Map([
@@ -22,9 +34,9 @@ const SKIP_REASONS = new Map([
 ]);
 
 /** Every file is examined, so one that cannot be opened must not stop the migration. */
-function isOldText({ fileSystem, skip }: Scan, path: string): boolean {
+function hasFormat({ fileSystem, skip }: Scan, path: string, format: FileFormat): boolean {
   try {
-    return isOldFormat(read(fileSystem, path, HEADER_BYTES));
+    return format.recognizes(readFirstBytes(fileSystem, path, format.headerBytes));
   } catch (error) {
     const { cause } = error as { cause?: NodeJS.ErrnoException };
     const reason = SKIP_REASONS.get(cause?.code ?? '');
@@ -34,15 +46,15 @@ function isOldText({ fileSystem, skip }: Scan, path: string): boolean {
   }
 }
 
-function unitOf(directory: string, name: string): Unit {
+function unitOf(directory: string, name: string, { kind, convert, isEqual }: FileFormat): Unit {
   const path = join(directory, name);
   let converted: Uint8Array = new Uint8Array(0);
   return {
-    kind: 'saved text',
+    kind,
     claims: [{ path: directory, files: [name] }],
     async convert({ fileSystem, staging, progress }) {
       try {
-        converted = convertSavedText(read(fileSystem, path));
+        converted = convert(readWholeFile(fileSystem, path));
       } catch (error) {
         if (!(error instanceof MigrateError)) throw error;
         throw new MigrateError(error.code, `${path}: ${error.message}`, { path, cause: error });
@@ -56,23 +68,12 @@ function unitOf(directory: string, name: string): Unit {
       progress(1);
     },
     async verify({ fileSystem, staging }) {
-      const staged = read(fileSystem, join(staging(directory), name));
+      const staged = readWholeFile(fileSystem, join(staging(directory), name));
       const isIntact = compareBytes(staged, converted) === 0;
       converted = new Uint8Array(0);
-      const { text } = readArchive(read(fileSystem, path));
-      if (isIntact && loadText(staged).toString() === text) return;
+      if (isIntact && (isEqual?.(readWholeFile(fileSystem, path), staged) ?? true)) return;
       const message = `the converted copy of ${path} differs from the original. Check the disk and run ds-migrate again`;
       throw new MigrateError('MIGRATE_MISMATCH', message, { path });
     },
   };
-}
-
-function read(fileSystem: FileSystem, path: string, maxBytes = Infinity): Uint8Array {
-  const file = fileSystem.open(path, { mode: 'read' });
-  try {
-    const bytes = new Uint8Array(Math.min(file.size(), maxBytes));
-    return bytes.subarray(0, file.read(0, bytes));
-  } finally {
-    file.close();
-  }
 }
