@@ -53,8 +53,10 @@ async function joinBytes(author: Doc): Promise<number> {
           return message;
         }),
     };
-    joinRoom(document, { name: 'paper', transport, clock });
+    const room = joinRoom(document, { name: 'paper', transport, clock });
     await clock.run(20_000);
+    room.leave();
+    await clock.run(100);
     return bytes;
   };
 

@@ -12,36 +12,9 @@ import {
   todo,
 } from './applications.ts';
 import { report } from './paper.ts';
+import type { YjsDocument as Doc, Yjs, YMap } from './yjs-types.ts';
 
-interface YMap {
-  get(key: string): YMap;
-  set(key: string, value: unknown): void;
-  toJSON(): Fields;
-}
-
-interface YText {
-  insert(at: number, text: string): void;
-  delete(at: number, count: number): void;
-  format(at: number, count: number, marks: object): void;
-  toDelta(): { insert: string }[];
-}
-
-interface Doc {
-  clientID: number;
-  getArray(): { push(items: YMap[]): void; get(index: number): YMap; toJSON(): Fields[] };
-  getMap(): YMap;
-  getText(): YText;
-  transact(work: () => void): void;
-  on(event: 'update', listener: (update: Uint8Array) => void): void;
-}
-
-const Y = await peer<{
-  Doc: new () => Doc;
-  Map: new (entries: [string, unknown][]) => YMap;
-  UndoManager: new (scope: object, options: object) => object;
-  applyUpdate(document: Doc, update: Uint8Array): void;
-  encodeStateAsUpdate(document: Doc): Uint8Array;
-}>('yjs');
+const Y = await peer<Yjs>('yjs');
 
 const views = new ImmutableViews();
 const mapOf = (fields: Fields): YMap => new Y.Map(Object.entries(fields));
