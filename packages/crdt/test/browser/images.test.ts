@@ -9,7 +9,7 @@ import { withBrokenHistory } from '../save/broken-history.ts';
 import { SharedStorage } from './shared-storage.ts';
 
 const schema = { title: '', note: text() };
-const PAGE = 'Some ordinary words. '.repeat(20);
+const PAGE = 'Some ordinary words. '.repeat(50);
 
 function openBrowser() {
   const clock = new ManualClock();
@@ -80,12 +80,12 @@ it('a long log is compacted with the next image', async () => {
   const { storage, open, replayed } = openBrowser();
   for (const count of [260, 300]) {
     const { kept, type } = await open();
-    for (let rest = count; rest > 0; rest -= 1) await type('k');
+    for (let rest = count; rest > 0; rest -= 1) await type('keys');
     await kept.close();
   }
-  expect([storage.updates.length, replayed().length]).toEqual([1, 560]);
+  expect([storage.updates.length, replayed().length]).toEqual([1, 2_240]);
   const last = await open();
-  expect([last.readAfter, last.kept.document.value.note.length]).toEqual([562, 560]);
+  expect([last.readAfter, last.kept.document.value.note.length]).toEqual([562, 2_240]);
 });
 
 it('a damaged image is ignored', async () => {
