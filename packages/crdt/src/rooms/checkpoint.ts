@@ -22,6 +22,7 @@ import { readSnapshot } from '../document/snapshots/read-snapshot.ts';
 import type { Placement } from '../document/state/contents.ts';
 import { readState } from '../document/state/read-state.ts';
 import { State } from '../document/state/state.ts';
+import { checkSave } from '../errors.ts';
 import { totalOf } from '../sync/version-vector.ts';
 import type { EventRange } from '../text/event-graph.ts';
 import type { VersionVector } from '../text/update.ts';
@@ -58,6 +59,8 @@ export function* buildCheckpoint(
     const after = commits.graph.length + commits.omitted;
     if (after >= events) break;
     inbox.receive(updateFor(source, NOTHING, { until: version, maxBytes: PIECE_BYTES, after }));
+    // Only a corrupt checkpoint can disagree with the source, and the loop would then never end.
+    checkSave(decoded.length > 0);
     for (const operation of decoded.splice(0)) yield* state.applyInSteps(operation);
   }
 

@@ -9,6 +9,8 @@
  * an edit of another, or been told that its own is saved, unless the oracle has it. After each
  * period all replicas must be equal, with each template in them once.
  */
+
+import { deepStrictEqual } from 'node:assert';
 import type { Clock } from '@ds/clock';
 import { drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { partsOf } from '../../src/document/api/document.ts';
@@ -24,10 +26,19 @@ import {
   type RoomTransport,
 } from '../../src/rooms.ts';
 import { failure, MemoryJournal } from '../rooms/memory-journal.ts';
+import { writeBulk } from './rooms.ts';
 
 /** How often each situation occurred. */
 export type JournalRoomsRun = Record<
-  'kills' | 'lostReplies' | 'conflicts' | 'turns' | 'parts' | 'prunings' | 'reruns' | 'edits',
+  | 'kills'
+  | 'lostReplies'
+  | 'conflicts'
+  | 'turns'
+  | 'parts'
+  | 'prunings'
+  | 'reruns'
+  | 'edits'
+  | 'attachments',
   number
 >;
 
@@ -43,20 +54,22 @@ const STEP_MS = 600;
 const SETTLE_MS = 120_000;
 const EXCHANGE_MS = 1_000;
 const ROOM = 'room';
-const schema = { items: list({ name: '', note: text() }), changes: 0, blob: '' };
+const schema = { items: list({ name: '', note: text() }), changes: 0, blob: '', bulk: 0 };
 
 type Doc = Document<typeof schema>;
 type Page = { readonly document: Doc; readonly room: Room; readonly link: Roaming };
 
+/** @param isBulky whether some edits have so many operations that the servers build checkpoints */
 export async function runJournalRooms(
   seed: number,
   wrap: Wrap = (journal) => journal,
+  isBulky = false,
 ): Promise<JournalRoomsRun> {
   const world = new World({ seed, network: drawFaults(seededRandom(seed, 'faults')).network });
   const random = seededRandom(seed, 'scenario');
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)]!;
   const counts = { kills: 0, lostReplies: 0, conflicts: 0, turns: 0, parts: 0, prunings: 0 };
-  const run: JournalRoomsRun = { ...counts, reruns: 0, edits: 0 };
+  const run: JournalRoomsRun = { ...counts, reruns: 0, edits: 0, attachments: 0 };
   const violations: string[] = [];
   const database = new MemoryJournal();
   const oracle = new Oracle(run, violations);
@@ -131,6 +144,7 @@ export async function runJournalRooms(
         else items.push({ name: `${self} ${run.edits}` });
       });
       if (isNote && random() < 0.2) document.undo();
+      if (isBulky && random() < 0.2) writeBulk(document);
     };
     edit();
   };
@@ -232,6 +246,7 @@ class Oracle {
         const { update, pruned } = decodeSnapshot(entry.body!);
         this.document = new Document({ replica: 0, schema, pruning });
         this.document.apply(update);
+        if (entry.attachment.length > 0) this.#checkAttachment(entry.attachment);
         if (pruned > (base?.total ?? 0)) this.#run.prunings += 1;
       } else this.document.apply(entry.body!);
       this.document.apply(entry.rest);
@@ -242,6 +257,15 @@ class Oracle {
     } catch (error) {
       this.#violations.push(`the ${record.type} at ${record.version} is invalid: ${error}`);
     }
+  }
+
+  #checkAttachment(saved: Uint8Array): void {
+    const attached = Document.load(saved, { replica: 0, schema, pruning });
+    deepStrictEqual(
+      [attached.value, attached.version()],
+      [this.document.value, this.document.version()],
+    );
+    this.#run.attachments += 1;
   }
 }
 

@@ -21,3 +21,15 @@ simulation(
 it("a client gets its own undo floor after its predecessor's delayed join", async () => {
   expect((await runRooms(2_000_927)).hasPruned).toBe(true);
 });
+
+simulation(
+  'a room that builds checkpoints keeps acknowledged changes across crashes',
+  {
+    seeds: 20,
+    minSeeds: 12,
+    evidence: (runs: readonly RoomsRun[]) => {
+      expect(runs.some(({ welcomed }) => welcomed > 0)).toBe(true);
+    },
+  },
+  (seed) => runRooms(seed, undefined, true),
+);

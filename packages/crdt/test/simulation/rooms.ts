@@ -22,6 +22,8 @@ export interface RoomsRun {
   readonly kept: number;
   /** Whether the server pruned its earliest history. */
   readonly hasPruned: boolean;
+  /** The number of clients that started from the server's checkpoint. */
+  readonly welcomed: number;
 }
 
 /** Creates the store. A planted bug replaces it. */
@@ -36,17 +38,23 @@ const SETTLE_MS = 120_000;
 const EXCHANGE_MS = 1_000;
 const DAY_MS = 60_000;
 const DAYS = 5;
-const schema = { items: list({ name: '', note: text() }) };
+const schema = { items: list({ name: '', note: text() }), bulk: 0 };
 
 type Doc = Document<typeof schema>;
 type Page = { readonly document: Doc; readonly room: Room };
 
-export async function runRooms(seed: number, store: Store = (disk) => disk): Promise<RoomsRun> {
+/** @param isBulky whether some edits have so many operations that the server builds checkpoints */
+export async function runRooms(
+  seed: number,
+  store: Store = (disk) => disk,
+  isBulky = false,
+): Promise<RoomsRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network: faults.network });
   const disk = new MemoryStore();
   const pages = new Map<string, Page>();
   const promised = new Set<string>();
+  const welcomed = new Set<Doc>();
   let copies = 0;
   let isCalm = false;
   let rooms: Rooms | undefined;
@@ -62,6 +70,7 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     });
     pages.set(self, { document, room });
     const look = (): void => {
+      if (partsOf(document).commits.stored) welcomed.add(document);
       const { isSaved, isConnected } = room.status;
       if (isSaved && isConnected) for (const { name } of document.value.items) promised.add(name);
     };
@@ -73,9 +82,12 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
         else if (random() < 0.5) items.move(Math.floor(random() * items.length), 0);
         else items.at(0).note.insert(0, 'note');
       });
+      if (isBulky && random() < 0.2) writeBulk(document);
       clock.setTimer(1 + 200 * random(), edit);
     };
-    edit();
+    // Only an empty document takes over a checkpoint.
+    if (isBulky) clock.setTimer(400 * random(), edit);
+    else edit();
     return { close: () => room.leave() };
   };
   const openServer = ({ transport, clock, random }: NodeEnvironment): object => {
@@ -134,10 +146,27 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     const late = Document.load(saved, { replica: 2 ** 20, schema, pruning });
     const hasPruned = partsOf(late).commits.base !== undefined;
     const hash = world.traceHash();
-    return { hash, events, crashes, promised: promised.size, kept, hasPruned };
+    return {
+      hash,
+      events,
+      crashes,
+      promised: promised.size,
+      kept,
+      hasPruned,
+      welcomed: welcomed.size,
+    };
   } finally {
     await world.close().catch(() => {});
   }
+}
+
+/** Makes one change with enough operations for a new checkpoint. */
+export function writeBulk(document: {
+  change(edit: (draft: { bulk: number }) => void): unknown;
+}): void {
+  document.change((draft) => {
+    for (let rest = 520; rest > 0; rest -= 1) draft.bulk += 1;
+  });
 }
 
 /** Describes a violation in the quiescent state, or returns ''. */
