@@ -20,7 +20,7 @@ simulation(
 );
 
 it('a handle keeps its run when two replies in a row are lost', async () => {
-  expect((await runRequests(101_595)).lostReplies).toBeGreaterThan(1);
+  expect((await runRequests(101_598)).lostReplies).toBeGreaterThan(1);
 });
 
 it('a handle follows its signal when a transaction repeats it within one append', async () => {
