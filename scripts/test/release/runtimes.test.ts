@@ -111,6 +111,13 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
     await run(cwd, program, ...args, write(cwd, 'main.mjs', lsmProgram(cwd, 'WebAssembly', true)));
   });
 
+  it('a store reads JSON by its learned shapes', async (context) => {
+    need(program, context);
+    const cwd = join(project, runtime, 'json');
+    const code = `${beside('runtime-json.mjs')}await readRecords();`;
+    await run(cwd, program, ...args, write(cwd, 'main.mjs', code));
+  });
+
   it("a helper's unhandled failure holds a saga's pivot", async (context) => {
     need(program, context);
     const cwd = join(project, runtime, 'saga-helpers');
@@ -185,6 +192,12 @@ describe('on workerd', () => {
       join(project, 'stale-refresh'),
       beside('stale-refresh-worker.mjs'),
     );
+  });
+
+  it('a store reads JSON without generated code', async (context) => {
+    need(workerd, context);
+    const code = `${beside('runtime-json.mjs')}export default { test: readRecords };`;
+    await testOnWorkerd(workerd, join(project, 'workerd', 'json'), code);
   });
 
   it('the LSM tree compresses in JavaScript', async (context) => {

@@ -29,6 +29,7 @@ export function measures(get: Aim, page: Aim): Measure[] {
   const rate = (name: string): Measure => ({ name, unit: 'thousand/s', better: 'higher' });
   return [
     { ...rate('get'), ...get },
+    { ...rate('warm get'), ...get, ...(ENCODING === 'json' && { target: 'ratio >= 2' }) },
     { ...rate('durable put'), target: 'ratio >= 1' },
     { ...rate('durable put, 64 writers'), target: 'ratio >= 2' },
     ...['unsynced put', 'unsynced put, 64 writers', LOAD].map(rate),
@@ -134,12 +135,16 @@ async function measureUnsynced(db: Database, records: number, figures: Figures):
     putAll(CONCURRENT_PUTS, WRITERS, (i) => put(i * 3)),
   );
 
-  await timed('get', records, () => {
+  const getAll = (): void => {
     for (let i = 0; i < records; i += 1) {
       const id = (i * 7919) % records;
       if (db.get(userOf(id))?.id !== id) throw new Error(`customer ${id} is missing`);
     }
-  });
+  };
+  await timed('get', records, getAll);
+  // Two more passes fill the caches, and let the JIT compile the reads.
+  if (isSelected('warm get')) for (let pass = 0; pass < 2; pass += 1) getAll();
+  await timed('warm get', records, getAll);
   await timed('page of 20', PAGES, async () => {
     for (let i = 0; i < PAGES; i += 1) {
       if (!((await db.page(userOf(i % records), PAGE)) > 0)) throw new Error(`page ${i} is empty`);
