@@ -1,6 +1,6 @@
 /** Adapts the engine to the fault injection tests of `@ds/sim/engines`. */
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
-import type { Engine, OpenContext } from '@ds/sim/engines';
+import { alteredFiles, type Engine, type OpenContext } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
 import { parseFileName } from '../../src/files/file-names.ts';
 import {
@@ -76,7 +76,9 @@ export function lsmEngine(plant: Plant = {}, strategy: Strategy = 'leveled'): En
   const { wrap } = plant;
   return {
     open(place) {
-      const { fileSystem, directory, seed } = place;
+      const { directory, seed } = place;
+      // As on a real disk, a store at rest then continues in its files.
+      const fileSystem = alteredFiles(place.fileSystem, () => ({ hasOtherName: () => false }));
       const compaction = strategy === 'alternating' ? alternate(place) : strategy;
       const options = { ...limitsOf(seed), ...compactorOf(place, plant), compaction, directory };
       if (plant.kernel !== undefined) options.compression = snappyCodec();

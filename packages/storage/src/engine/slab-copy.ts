@@ -60,8 +60,13 @@ export function readTarget(length: number): Uint8Array {
   return length >= OWN_FROM_BYTES ? new Uint8Array(length) : fromPool(length);
 }
 
+/** A pool needs `node:worker_threads`, which a program of a few reads should not have to load. */
+let unpooledLeft = 32;
+
 function fromPool(length: number): Uint8Array {
-  if (!canSharePools()) return new Uint8Array(new ArrayBuffer(length));
+  const mayPool = unpooledLeft === 0 && canSharePools();
+  if (unpooledLeft > 0) unpooledLeft -= 1;
+  if (!mayPool) return new Uint8Array(new ArrayBuffer(length));
   const at = allocate(length);
   return new Uint8Array(pool!, at, length);
 }

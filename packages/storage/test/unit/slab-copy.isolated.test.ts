@@ -27,6 +27,8 @@ function stream(value: Uint8Array<ArrayBuffer>): void {
 }
 
 it('copies share a slab exactly if the runtime cannot detach it', () => {
+  // The first copies of a process have buffers of their own.
+  for (let i = 0; i < 32; i += 1) copies();
   const buffers = new Set(copies().map(({ buffer }) => buffer));
   expect(buffers.size <= 2).toBe(canSharePools());
 });
