@@ -49,6 +49,13 @@ export function storageError(
 ): StorageError {
   if (cause instanceof StorageError) return cause;
   const { code: reported = '', message } = cause as NodeJS.ErrnoException;
+  if (operation === 'sync' && reported === 'ERR_ACCESS_DENIED') {
+    const refusal =
+      `cannot make ${path} durable, because node --permission disables fsync; run without ` +
+      '--permission, or open the store with readOnly: true';
+    return new StorageError('STORAGE_UNSUPPORTED', refusal, { path, cause });
+  }
+
   const code = reported === 'ENOENT' && isBelowFile(path) ? 'ENOTDIR' : reported;
   // Node's message ends with the call and the path, which our own message has already.
   const reason = message.replace(/, \w+ '.*'$/s, '');

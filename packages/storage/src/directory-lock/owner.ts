@@ -93,6 +93,23 @@ export function livenessOf(owner: Owner, record: OpenFile, directory: string): L
   return isCopy && isShared !== true ? 'dead' : livenessOfProcess(owner);
 }
 
+/** A check that starts no process. Its `'dead'` is certain, but its `'alive'` may be a reused id. */
+export function livenessByProcessId(owner: Owner): Liveness {
+  if (!mayBeSameBoot(owner, thisProcess()) || !isInThisNamespace(owner)) return 'unknown';
+  return hasProcess(owner.pid) ? 'alive' : 'dead';
+}
+
+/** Whether a living owner of a record in `directory` would run under this kernel. */
+export function isOfThisKernel(owner: Owner, directory: string): boolean {
+  return mayBeSameBoot(owner, thisProcess()) || isSharedByHosts(directory) === false;
+}
+
+function isInThisNamespace(owner: Owner): boolean {
+  const { pidNamespace } = thisProcess();
+  const isKnown = pidNamespace !== null || process.platform !== 'linux';
+  return isKnown && owner.pidNamespace === pidNamespace;
+}
+
 function mayBeSameBoot(owner: Owner, here: Process): boolean {
   if (owner.bootId !== null && here.bootId !== null) return owner.bootId === here.bootId;
   // One side has no boot id, so compare host names. On macOS that is enough: after a reboot, the
@@ -131,9 +148,7 @@ function sinceBootMs(): number | null {
 }
 
 function livenessOfProcess(owner: Owner): Liveness {
-  const { pidNamespace } = thisProcess();
-  const isKnown = pidNamespace !== null || process.platform !== 'linux';
-  if (!isKnown || owner.pidNamespace !== pidNamespace) return 'unknown';
+  if (!isInThisNamespace(owner)) return 'unknown';
   if (!hasProcess(owner.pid)) return 'dead';
   const startTime = startTimeOf(owner.pid);
   if (startTime === ENDED) return 'dead';
