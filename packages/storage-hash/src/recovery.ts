@@ -64,7 +64,7 @@ export async function recover(state: ManifestCopy, options: ResolvedOptions): Pr
   const manifest = new Manifest(fileSystem, directory, state);
   try {
     if (last === undefined) log.rotate(nextFile++, 1);
-    else log.resume([{ number: last.file.number, offset: last.file.bytes }]);
+    else log.resume([{ number: last.file.number, offset: last.file.bytes }], { syncsNames: true });
     await log.sync();
     await fileSystem.syncDirectory(directory);
     const { number: lastFile, offset: bytes } = log.current;

@@ -15,7 +15,7 @@ describePlanted(engineBugs, {
   'a tombstone is dropped above older data': 1,
   'a range tombstone is dropped above older data': 1,
   'a range tombstone is dropped that a snapshot cannot see yet': 16,
-  'old records of a log used again are replayed': 5,
+  'old records of a log used again are replayed': 9,
   'a result of another merge is accepted': 1,
   'what a merge is said to have made is not checked': 1,
 });

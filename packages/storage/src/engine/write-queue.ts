@@ -152,10 +152,10 @@ export class WriteQueue {
     for (const waiting of this.#waiting.takeAll()) waiting.reject(error);
   }
 
-  /** Resolves once no write waits, and no room is being made. Never rejects. */
-  async idle(): Promise<void> {
-    do await this.#obstacle?.passed;
-    while (this.#obstacle !== undefined);
+  /** Resolves once no write waits and no room is being made, unless that is so now. Never rejects. */
+  idle(): Promise<void> | undefined {
+    if (this.#obstacle === undefined && this.#waiting.length === 0) return undefined;
+    return Promise.resolve(this.#obstacle?.passed).then(() => this.idle());
   }
 
   #writeBehindObstacle(batch: Batch, options: ApplyOptions): Promise<void> {
