@@ -80,6 +80,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 660,
     sha256: '873a4ac7e110ba9b4a3ee96225e62a15337c3fac0890f9f36945acc36c247516',
   },
+  '0.16.0-pre': {
+    lines: 11,
+    sha256: '597cbaa570f177c892d7d91eb5fc5e31017956ae3bca40b13c2b6988db06fbd6',
+  },
 };
 
 const manifestOf = (files: FileTree): string[] =>
