@@ -9,7 +9,6 @@
  * search for an event therefore ends in the right page.
  * Cost: O(shares) to open, and O(its runs) to decode a page.
  */
-import { countWhile } from '@ds/internal';
 import { type ByteReader, ByteWriter } from '../../encoding/bytes.ts';
 import {
   encodeIntegers,
@@ -20,12 +19,14 @@ import {
 } from '../../encoding/integers.ts';
 import { checkSave } from '../../errors.ts';
 import { BEGINNING, type LazyRuns, type RunColumns } from '../../text/event-graph.ts';
+import { Int32Vector } from '../../text/int32-vector.ts';
 import { MAX_EVENTS } from '../../text/update.ts';
 import type { Commits } from './commits.ts';
 import type { Cooperative } from './cooperative-scheduling.ts';
 import { PackedBytes, writePacked } from './packed-bytes.ts';
 
-const PAGE_RUNS = 64;
+const PAGE_BITS = 6;
+const PAGE_RUNS = 2 ** PAGE_BITS;
 /** A run's first integer is four times its share, plus its number of parents or this. */
 const MANY_PARENTS = 3;
 
@@ -37,8 +38,9 @@ interface Share {
   /** The sequence of the first event, and the number of events. */
   readonly sequence: number;
   readonly events: number;
-  /** Empty until the page is decoded. */
-  readonly runs: number[];
+  /** The first event and the first sequence of each of its runs. Empty until the page is decoded. */
+  readonly starts: Int32Vector;
+  readonly sequences: Int32Vector;
 }
 
 interface Page {
@@ -52,12 +54,13 @@ export class StoredRuns implements LazyRuns {
   readonly #commits: Commits;
   readonly #columns: RunColumns;
   /** The range of the stored runs. A base snapshot is a run before them. */
-  readonly #first: number;
-  readonly #end: number;
+  readonly #first: number = 0;
+  readonly #end: number = 0;
   readonly #bytes: PackedBytes;
   /** Undefined once decoded. */
   readonly #pages: (Page | undefined)[] = [];
-  readonly #sharesOf: Share[][] = [];
+  /** For each author, its shares and their first sequences. */
+  readonly #sharesOf: { readonly shares: Share[]; readonly sequences: Int32Vector }[] = [];
 
   /** Adds the runs to the graph of `commits`, which must know their authors. */
   constructor(reader: ByteReader, commits: Commits) {
@@ -95,9 +98,18 @@ export class StoredRuns implements LazyRuns {
         length += events;
         checkSave(events > 0 && sequence + events <= MAX_EVENTS && length <= MAX_EVENTS);
         counts[author] = sequence + events;
-        const share = { author, page: this.#pages.length, sequence, events, runs: [] };
+        const share = {
+          author,
+          page: this.#pages.length,
+          sequence,
+          events,
+          starts: new Int32Vector(),
+          sequences: new Int32Vector(),
+        };
         shares.push(share);
-        (this.#sharesOf[author] ??= []).push(share);
+        const own = (this.#sharesOf[author] ??= { shares: [], sequences: new Int32Vector() });
+        own.shares.push(share);
+        own.sequences.push(sequence);
       }
       checkSave(shares.length > 0);
       this.#pages.push({ shares, from, to });
@@ -114,22 +126,28 @@ export class StoredRuns implements LazyRuns {
   }
 
   decode(run: number): boolean {
-    const page = Math.floor((run - this.#first) / PAGE_RUNS);
-    if (page < 0 || this.#pages[page] === undefined) return false;
-    this.#commits.readStored(() => this.#decodePage(page));
+    // Every lookup of an event comes here, and most are for a new run.
+    if (run >= this.#end || run < this.#first) return false;
+    const page = (run - this.#first) >> PAGE_BITS;
+    if (this.#pages[page] === undefined) return false;
+    this.#decodeOrClose(page);
     return true;
   }
 
   eventOf(author: number, sequence: number): number {
-    const shares = this.#sharesOf[author] ?? [];
-    const share = shares[countWhile(shares, (each) => each.sequence <= sequence) - 1];
-    if (share === undefined) return BEGINNING;
+    const own = this.#sharesOf[author];
+    const nth = own?.sequences.lastAtMost(sequence) ?? -1;
+    if (own === undefined || nth < 0) return BEGINNING;
 
-    const { runs, page } = share;
-    const { starts, sequences } = this.#columns;
-    this.decode(this.#first + page * PAGE_RUNS);
-    const run = runs[countWhile(runs, (each) => sequences.at(each) <= sequence) - 1] as number;
+    const { page, starts, sequences } = own.shares[nth] as Share;
+    if (starts.length === 0) this.#decodeOrClose(page);
+    const run = sequences.lastAtMost(sequence);
     return starts.at(run) + sequence - sequences.at(run);
+  }
+
+  /** A method of its own, because a closure would make its callers allocate on each call. */
+  #decodeOrClose(page: number): void {
+    this.#commits.readStored(() => this.#decodePage(page));
   }
 
   #decodePage(page: number): void {
@@ -157,7 +175,8 @@ export class StoredRuns implements LazyRuns {
       replicas.values[run] = share.author;
       sequences.values[run] = share.sequence + (done[code >> 2] as number);
       heights.values[run] = height;
-      share.runs.push(run);
+      share.starts.push(start);
+      share.sequences.push(sequences.at(run));
 
       let rest = (code & 3) === MANY_PARENTS ? rows.next() : code & 3;
       for (let last = BEGINNING; rest > 0; rest -= 1) {
