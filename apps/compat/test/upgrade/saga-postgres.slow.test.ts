@@ -95,7 +95,7 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
           const order = release.saga('order', { signals: { note: Number } }, async (ctx) => {
             await ctx.step('reserve', logged('reserve'));
             const first = await ctx.receive('note');
-            await ctx.child('parcel', parcel, 'tea');
+            await ctx.child('parcel', parcel, 'tea', { compensate: logged('parcel').compensate });
             const second = await ctx.receive('note');
             await ctx.pivot('charge', { run: logged('charge').run });
             return [first, second];
