@@ -25,15 +25,13 @@ class Ends implements Usage {
 }
 
 export class Blocklist {
+  /** Every decision reads this, so it is kept up to date instead of computed. */
+  isEmpty = true;
   readonly #ends = new Ends();
   readonly #slots: Slots;
 
   constructor(maxKeys: number) {
     this.#slots = new Slots(this.#ends, maxKeys);
-  }
-
-  get isEmpty(): boolean {
-    return this.#slots.keys === 0;
   }
 
   /** Remaining block time in ticks, or 0. Skips the lookup while no key is blocked. */
@@ -43,12 +41,14 @@ export class Blocklist {
 
   block(key: string, now: number, ticks: number): void {
     this.#ends.set(this.#slots.claim(key, now), now + ticks);
+    this.isEmpty = false;
   }
 
   unblock(key: string): void {
     if (this.isEmpty) return;
     const slot = this.#slots.find(key);
     if (slot !== NO_SLOT) this.#slots.release(slot);
+    this.isEmpty = this.#slots.keys === 0;
   }
 }
 
