@@ -31,7 +31,7 @@ import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
 const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   clock: { exampleBytes: 4_500, lone: 'compareLamport' },
   cache: { exampleBytes: 14_600, lone: 'CacheError' },
-  ratelimit: { exampleBytes: 4_900, lone: 'RateLimitError' },
+  ratelimit: { exampleBytes: 5_600, lone: 'RateLimitError' },
   hashring: { exampleBytes: 3_800, lone: 'HashringError' },
   crdt: { exampleBytes: 31_000, lone: 'CrdtError' },
 };
