@@ -14,7 +14,7 @@ import {
   run,
   WINDOW_MS,
 } from './load.ts';
-import { type Client, concurrent, overRedis } from './redis.ts';
+import { type Client, concurrent, inSteadyState, overRedis } from './redis.ts';
 import { openWebProcess } from './web-process.ts';
 
 const README_POLICY = { limit: 100, per: 'minute' } as const;
@@ -58,7 +58,9 @@ await run(
       (key) => planned.decide(key, { limit: LIMIT }).allowed,
     ),
     ...redis.measurements,
-    "g. a web process's shared limit, 64 callers": concurrent(64, (key) => web.limiter.decide(key)),
+    "g. a web process's shared limit, 64 callers": inSteadyState(
+      concurrent(64, (key) => web.limiter.decide(key)),
+    ),
   },
 );
 redis.close();

@@ -1,7 +1,7 @@
 /** The most used limiter on npm: a fixed window from the first request, always asynchronous. */
 import { peer, peerVersion } from '../contender.ts';
 import { awaited, bytes, LIMIT, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
-import { concurrent, overRedis } from './redis.ts';
+import { concurrent, inSteadyState, overRedis } from './redis.ts';
 
 interface Limiter {
   consume(key: string): Promise<object>;
@@ -28,7 +28,7 @@ const redis = await overRedis((storeClient) => {
   return {
     'd. through Redis, 100 in flight': concurrent(100, decide),
     'f. through Redis, 64 callers with limits of their own': concurrent(64, decide),
-    "g. a web process's shared limit, 64 callers": concurrent(64, decide),
+    "g. a web process's shared limit, 64 callers": inSteadyState(concurrent(64, decide)),
   };
 });
 

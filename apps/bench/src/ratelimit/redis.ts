@@ -59,3 +59,12 @@ export function concurrent(
     });
   };
 }
+
+/** A key's leases grow with its demand, so the steady state follows a longer warm-up. The peer gets the same. */
+export function inSteadyState(measure: Measurements[string]): Measurements[string] {
+  let warmUp: Promise<number> | undefined;
+  return async (durationMs) => {
+    await (warmUp ??= measure(3_000));
+    return measure(durationMs);
+  };
+}
