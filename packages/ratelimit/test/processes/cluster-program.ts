@@ -26,7 +26,7 @@ async function worker(): Promise<void> {
       return (await Promise.all(calls)).filter(({ allowed }) => allowed).length;
     },
     async stalled() {
-      const limiter = await connectLimiter({ name: 'api', limit: 1, per: 'month' });
+      const limiter = await connectLimiter({ name: 'stalled', limit: 1, per: 'month' });
       await limiter.decide('k');
       const decision = limiter.decide('k');
       await new Promise(setImmediate);
