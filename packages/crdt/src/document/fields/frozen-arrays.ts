@@ -26,3 +26,6 @@ export function withMiddle<T>(
   });
   return Object.freeze(copy);
 }
+
+/** For each array that `value` has returned, the list that it was read from (reconciler.ts). */
+export const listsOfArrays: WeakMap<object, object> = /* @__PURE__ */ new WeakMap();
