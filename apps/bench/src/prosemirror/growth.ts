@@ -35,7 +35,7 @@ export const GROWTH_ROWS: readonly string[] = Object.keys(SCALES).flatMap((scale
 );
 
 /** The part of an `EditorView` that the bindings use. */
-class HeadlessEditor {
+export class HeadlessEditor {
   state: EditorState;
   readonly editable = true;
   readonly #kit: Kit;

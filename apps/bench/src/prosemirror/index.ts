@@ -1,10 +1,11 @@
 /**
  * Compares ProseMirror bindings: the CPU time of a keystroke in a 100-page document, and the text
  * that survives random concurrent editing. Both run real editor views on jsdom. The rows of growth.ts
- * have no DOM.
+ * and tables.ts have no DOM.
  */
 import type { Bench } from '../bench.ts';
 import { GROWTH_ROWS } from './growth.ts';
+import { TABLE_ROWS } from './tables.ts';
 
 export const bench: Bench = {
   package: 'prosemirror',
@@ -12,7 +13,9 @@ export const bench: Bench = {
   peers: ['y-prosemirror'],
   keepsData: true,
   measures: [
-    ...GROWTH_ROWS.map((name) => ({ name, unit: 'ms', better: 'lower' }) as const),
+    ...[...GROWTH_ROWS, ...TABLE_ROWS].map(
+      (name) => ({ name, unit: 'ms', better: 'lower' }) as const,
+    ),
     { name: 'local keystroke', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
     { name: 'remote keystroke', unit: 'ms', better: 'lower', target: 'ratio >= 1' },
     { name: 'local Enter', unit: 'ms', better: 'lower', target: 'ratio >= 0.8' },

@@ -5,6 +5,7 @@ import { ownVersion, runContender } from '../contender.ts';
 import { editingMeasurements, loadKit } from './editing.ts';
 import type { RecordingReplica } from './editor-kit.ts';
 import { growthMeasurements } from './growth.ts';
+import { tableMeasurements } from './tables.ts';
 
 const kit = await loadKit((name) => import(name));
 const schema = { body: content(kit.schema) };
@@ -37,6 +38,10 @@ function open(replica: number): Ours {
 
 await runContender(
   { name: '@ds/crdt', version: ownVersion('@ds/crdt'), configuration: 'sharedContent' },
-  { ...growthMeasurements(kit, open, 'ours'), ...editingMeasurements(kit, open) },
+  {
+    ...growthMeasurements(kit, open, 'ours'),
+    ...tableMeasurements(kit, open),
+    ...editingMeasurements(kit, open),
+  },
   { warmUpMs: 1_000 },
 );

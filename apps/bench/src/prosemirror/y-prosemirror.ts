@@ -3,6 +3,7 @@ import { peer, peerVersion, runContender } from '../contender.ts';
 import { editingMeasurements, loadKit, type Replica } from './editing.ts';
 import type { RecordingReplica } from './editor-kit.ts';
 import { growthMeasurements } from './growth.ts';
+import { tableMeasurements } from './tables.ts';
 
 interface YDoc {
   clientID: number;
@@ -69,6 +70,10 @@ await runContender(
     version: peerVersion('y-prosemirror'),
     configuration: `yjs ${peerVersion('yjs')}`,
   },
-  { ...growthMeasurements(kit, open, 'y-prosemirror'), ...editingMeasurements(kit, open) },
+  {
+    ...growthMeasurements(kit, open, 'y-prosemirror'),
+    ...tableMeasurements(kit, open),
+    ...editingMeasurements(kit, open),
+  },
   { warmUpMs: 1_000 },
 );
