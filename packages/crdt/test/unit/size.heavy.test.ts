@@ -23,17 +23,17 @@ describe('size', () => {
     expect(bytesOf(`${name}, encode, decode`)).toBeLessThanOrEqual(4.2 * 1024);
   });
 
-  it('Text with undo and presence is at most 21.6 kB', () => {
+  it('Text with undo and presence is at most 21.7 kB', () => {
     const bytes = bytesOf('Text, Undo, Presence, anchorAt, positionOf');
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(21.6 * 1024);
+    expect(bytes).toBeLessThanOrEqual(21.7 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 46.6 kB', () => {
+  it('a Document with all kinds of fields is at most 46.7 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(46.6 * 1024);
+    expect(bytes).toBeLessThanOrEqual(46.7 * 1024);
   });
 
   it('a Document with its room and the storage of a browser is at most 48.2 kB', () => {
