@@ -22,9 +22,8 @@ export class TableOracle {
   readonly #deleted: Map<string, Set<unknown>> = new Map();
   /** The axes on which a user has moved something, so that only neighbours can be judged, not order. */
   readonly #reordered: Set<number> = new Set();
-  /** Whether cells were merged, which an undo or a split may take apart. */
-  #hasMerged = false;
-  #mayHaveUnmerged = false;
+  /** Whether a step may have made a merged cell smaller. */
+  #mayHaveShrunk = false;
 
   constructor(first: Node) {
     this.#views.push(viewOf(first));
@@ -40,8 +39,7 @@ export class TableOracle {
       if (!now.has(word)) this.#deleted.getOrInsert(word, new Set()).add(user);
     }
     if (step.startsWith('move')) this.#reordered.add(step.startsWith('moveRow') ? 0 : 1);
-    this.#hasMerged ||= step.startsWith('merge');
-    this.#mayHaveUnmerged ||= this.#hasMerged && ['undo', 'redo', 'splitCell'].includes(step);
+    this.#mayHaveShrunk ||= isRevert || step === 'splitCell' || step.startsWith('delete');
     // An undo shows the result of a merge with other users' edits, which is what is being judged.
     if (!isRevert) this.#views.push(now);
   }
@@ -104,7 +102,7 @@ export class TableOracle {
     );
     const wasMerged = (word: string): boolean =>
       this.#views.some((view) => view.get(word) && isWide(view.get(word)!));
-    return (now === 0 || relations.has(0) || this.#mayHaveUnmerged) && cellmates.some(wasMerged);
+    return (now === 0 || relations.has(0) || this.#mayHaveShrunk) && cellmates.some(wasMerged);
   }
 }
 
