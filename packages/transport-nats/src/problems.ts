@@ -147,8 +147,7 @@ export class Problems {
   }
 
   #historyOf(peer: NodeId | undefined): History {
-    const history = this.#peers.get(peer) ?? { reported: new Set() };
-    this.#peers.set(peer, history);
+    const history = this.#peers.getOrInsertComputed(peer, () => ({ reported: new Set() }));
     if (this.#peers.size > MAX_TRACKED) this.#peers.delete(this.#peers.keys().next().value);
     return history;
   }

@@ -32,8 +32,7 @@ export class UnansweredOwners {
     // A request to a node that is not connected fails with another code, without waiting.
     if (!(error instanceof TransportError) || error.code !== 'REQUEST_TIMED_OUT') return;
     const nowMs = this.#clock.monotonic();
-    const sinceMs = this.#silentSinceMs.get(owner) ?? nowMs;
-    this.#silentSinceMs.set(owner, sinceMs);
+    const sinceMs = this.#silentSinceMs.getOrInsert(owner, nowMs);
     if (nowMs < sinceMs + GRACE_MS) return;
 
     this.#silentSinceMs.set(owner, Number.POSITIVE_INFINITY);

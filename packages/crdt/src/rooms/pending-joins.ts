@@ -34,13 +34,12 @@ export class PendingJoins {
   }
 
   async run(room: string, decide: (join: PendingJoin) => Promise<void>): Promise<void> {
-    const joins = this.#rooms.get(room) ?? {
+    const joins = this.#rooms.getOrInsertComputed(room, () => ({
       started: 0,
       running: 0,
       rechecks: 0,
       newest: undefined,
-    };
-    this.#rooms.set(room, joins);
+    }));
     joins.running += 1;
     joins.started += 1;
     const number = joins.started;

@@ -12,9 +12,7 @@ export class RoomMultiplexer {
   readonly #rooms: Map<string, Handler> = new Map();
 
   static of(transport: RoomTransport): RoomMultiplexer {
-    const multiplexer = multiplexers.get(transport) ?? new RoomMultiplexer(transport);
-    multiplexers.set(transport, multiplexer);
-    return multiplexer;
+    return multiplexers.getOrInsertComputed(transport, () => new RoomMultiplexer(transport));
   }
 
   private constructor(transport: RoomTransport) {

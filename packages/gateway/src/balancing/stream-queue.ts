@@ -48,8 +48,10 @@ export class StreamQueue {
 
   /** @param work takes its slot synchronously if one is free */
   run<T>(connection: object, options: ForwardOptions, work: () => Promise<T>): Promise<T> {
-    let streams = this.#connections.get(connection);
-    if (!streams) this.#connections.set(connection, (streams = { running: 0, waiting: new Set() }));
+    const streams = this.#connections.getOrInsertComputed(connection, () => ({
+      running: 0,
+      waiting: new Set(),
+    }));
     const competing =
       options.priority === 'high' ? Math.min(BROWSER_REQUESTS, this.#load().limit) : 1;
     const mayStart =

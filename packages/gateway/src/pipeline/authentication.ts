@@ -83,11 +83,9 @@ export class Authenticator {
     const { route, earlier } = match;
     if (needsKey(route) && !(route.settings.forwardPreflights && isPreflight(request)))
       return undefined;
-    let guarded = this.#guarded.get(match);
-    if (guarded === undefined) {
-      guarded = earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix));
-      this.#guarded.set(match, guarded);
-    }
+    const guarded = this.#guarded.getOrInsertComputed(match, () =>
+      earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix)),
+    );
     if (!this.#isSidecar && isAmbiguous(path, guarded)) return undefined;
     if (needsKey(route)) return PREFLIGHT;
     const { anonymousPlan } = route.settings;

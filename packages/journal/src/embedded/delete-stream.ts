@@ -113,8 +113,7 @@ export function expireTombstones(store: Reader, now: number, from: number): Tomb
     count += 1;
     if (count === TOMBSTONES_PER_STEP) next = address + 1;
     const category = categoryOf(batch.read(index, index)[0]!.stream);
-    const least = readUpTo.get(category) ?? leastCheckpoint(store, category);
-    readUpTo.set(category, least);
+    const least = readUpTo.getOrInsertComputed(category, () => leastCheckpoint(store, category));
     if (least < positionOf(address)) continue;
     operations.push({ type: 'delete', key });
     groups.set(category, [...(groups.get(category) ?? []), address]);

@@ -194,8 +194,7 @@ const known = new WeakMap<object, Map<string, Statement>>();
 
 export function statementOf(journal: object, shape: StatementShape, how: StatementForm): Statement {
   const owner = (how.form === 'relative' && how.extra?.texts) || journal;
-  const statements = known.get(owner) ?? new Map<string, Statement>();
-  known.set(owner, statements);
+  const statements = known.getOrInsertComputed(owner, () => new Map<string, Statement>());
 
   const { schema, statePage, streamCount, isPrepared } = shape;
   const bloat = isBloated(statePage) ? `bloated ${isPrepared && streamCount}` : '';

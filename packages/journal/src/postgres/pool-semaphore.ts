@@ -39,12 +39,7 @@ interface Waiter {
 const byPool = new WeakMap<object, PoolSemaphore>();
 
 export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
-  let semaphore = byPool.get(pool);
-  if (semaphore === undefined) {
-    semaphore = new PoolSemaphore(sizeOf(pool), clock);
-    byPool.set(pool, semaphore);
-  }
-  return semaphore;
+  return byPool.getOrInsertComputed(pool, () => new PoolSemaphore(sizeOf(pool), clock));
 }
 
 export class PoolSemaphore {

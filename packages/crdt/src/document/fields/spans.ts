@@ -56,8 +56,7 @@ function winnersBetween(borders: readonly number[], marks: MarkedRange[]): MarkV
   // The newest mark comes first. A union-find per name skips the intervals that are decided.
   const skipsByName = new Map<string, Map<number, number>>();
   for (const { name, value, start, end } of marks.reverse()) {
-    let skips = skipsByName.get(name);
-    if (skips === undefined) skipsByName.set(name, (skips = new Map()));
+    const skips = skipsByName.getOrInsertComputed(name, () => new Map());
     const last = intervalAt(end);
     let at = firstUndecided(skips, intervalAt(start));
     for (; at < last; at = firstUndecided(skips, at + 1)) {

@@ -21,8 +21,7 @@ export class FileScratch implements Scratch {
   async put(session: string, attempt: number, first: number, blocks: Uint8Array[]): Promise<void> {
     try {
       const file = this.#files.get(session) ?? this.#create(session);
-      const index = file.blocks.get(attempt) ?? [];
-      file.blocks.set(attempt, index);
+      const index = file.blocks.getOrInsert(attempt, []);
       for (const [at, block] of blocks.entries()) {
         for (let done = 0; done < block.length;) {
           done += writeSync(file.descriptor, block, done, block.length - done, file.size + done);
