@@ -3,9 +3,9 @@ import type { Journal } from '@ds/journal';
 import { expect, it, vi } from 'vitest';
 import { type Definition, type SagaContext, type Sagas, saga } from '../src/index.ts';
 
-export interface BacklogSite {
+export interface BacklogSite<Tx = unknown> {
   /** Opens a worker with two slots. Earlier ones have been closed. */
-  open(sagas: Definition[]): Promise<Sagas<unknown>>;
+  open(sagas: Definition[]): Promise<Sagas<Tx>>;
   /** The number of records of histories that have been read. */
   recordsRead(): number;
   /** Makes the index look as the previous release would have left it. */
@@ -17,7 +17,7 @@ const PATIENT = { timeout: 60_000, interval: 20 };
 const hang = ({ signal }: { signal: AbortSignal }) =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 
-export function testBacklogs(siteOf: () => Promise<BacklogSite>): void {
+export function testBacklogs<Tx>(siteOf: () => Promise<BacklogSite<Tx>>): void {
   /** Leaves jobs that wait for a slot, with priorities that reverse their order, and reopens them. */
   async function reopened(wakeAtMs: number, change: (site: BacklogSite) => unknown) {
     const site = await siteOf();

@@ -10,7 +10,7 @@ interface Policy {
 }
 
 interface Server {
-  open(policy: Policy): Promise<SharedLimiter>;
+  open(policy: Policy): Promise<Omit<SharedLimiter, 'status'>>;
   close(): unknown;
 }
 

@@ -129,7 +129,7 @@ function exclusive<Shared>(
 }
 
 /** Lets a row leave out an option that the types require. */
-const without = <Options>(options: Partial<Options>) => options as Options;
+const without = (options: object) => options as never;
 
 export const ENTRANCES: Readonly<Record<string, Entrance>> = {
   serveCache: requires('name', () => serveCache(without({ maxEntries: 1 }))),

@@ -25,8 +25,8 @@ const WEEK_MS = 7 * 86_400_000;
 
 /** @param open opens the limiter of this release, after the previous one has stored its state */
 async function expectOneState(
-  old: SharedLimiter,
-  open: () => Promise<SharedLimiter>,
+  old: Omit<SharedLimiter, 'status'>,
+  open: () => Promise<Omit<SharedLimiter, 'status'>>,
 ): Promise<void> {
   await old.decide('spent', 9);
   await old.block('blocked', WEEK_MS);

@@ -33,7 +33,7 @@ async function visit(
 ): Promise<string> {
   const network = new MemoryNetwork({ clock });
   const options = { transport: network.join('server'), clock, access, ...backend };
-  const rooms = new release.Rooms(options as ConstructorParameters<Release['Rooms']>[0]);
+  const rooms = new release.Rooms(options as never);
   const document = new release.Document({
     replica: crypto.randomUUID(),
     schema: { note: release.text() },

@@ -111,7 +111,7 @@ describeWithPostgres('PostgreSQL shards', () => {
     const router = async () => {
       const options = { schema, pollIntervalMs: 5, timeoutMs: 60_000 };
       const [map, left, right] = (await Promise.all(
-        pools.slice(0, 3).map((pool) => openPostgresKv({ pool, schema: 'kv', ...options })),
+        pools.slice(0, 3).map((pool) => openPostgresKv({ pool, ...options })),
       )) as Kv[] as [Kv, Kv, Kv];
       const shards = { left, right };
       const kv = await openSharded({

@@ -103,7 +103,11 @@ export async function checkHistory(
         [4, 2],
       ]
     : [[5, 1]];
-  const limiters = [];
+  const limiters: {
+    limiter: Awaited<ReturnType<typeof backEnd.open>>;
+    own: number;
+    days: number;
+  }[] = [];
   for (const [own, days] of policies as [number, number][]) {
     const limiter = await run(backEnd.open({ limit: own, windowMs: days * DAY_MS, algorithm }));
     limiters.push({ limiter, own, days });

@@ -1,8 +1,8 @@
 /** Calls as data, which a process makes on its limiter and a test on the model. */
 import type { RateLimiter, SharedLimiter } from '../../src/index.ts';
-import { type Reservation, reserve } from '../../src/internal.ts';
 import { nextQuotaMs } from '../../src/next-quota.ts';
 import type { PostgresLimiterOptions } from '../../src/postgres.ts';
+import { type Reservation, reserve } from '../../src/reservations.ts';
 
 export interface Call {
   readonly operation:

@@ -23,7 +23,7 @@ export function optionsOf(
   host: NodeEnvironment,
   options: StartOptions,
   group: string,
-): RingOptions {
+): RingOptions & { readonly bootstrap?: boolean | undefined } {
   const { self, transport, fileSystem, clock, random } = host;
   return {
     ...{ transport, fileSystem, clock, random },
