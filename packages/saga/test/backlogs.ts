@@ -19,7 +19,7 @@ const hang = ({ signal }: { signal: AbortSignal }) =>
 
 export function testBacklogs<Tx>(siteOf: () => Promise<BacklogSite<Tx>>): void {
   /** Leaves jobs that wait for a slot, with priorities that reverse their order, and reopens them. */
-  async function reopened(wakeAtMs: number, change: (site: BacklogSite) => unknown) {
+  async function reopened(wakeAtMs: number, change: (site: BacklogSite<Tx>) => unknown) {
     const site = await siteOf();
     const begun: number[] = [];
     const gate = Promise.withResolvers<void>();

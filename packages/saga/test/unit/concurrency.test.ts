@@ -29,7 +29,8 @@ async function distant({ store, clock }: Fixture): Promise<Journal> {
       yield* embedded.read(...args);
     },
     head: (stream: string) => embedded.head(stream),
-    deleteStream: (...args) => embedded.deleteStream(...args),
+    deleteStream: (...args: Parameters<typeof embedded.deleteStream>) =>
+      embedded.deleteStream(...args),
     close: () => embedded.close(),
   });
 }

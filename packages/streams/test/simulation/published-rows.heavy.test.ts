@@ -8,7 +8,12 @@ const seeds = DS_SEED
   ? [Number(DS_SEED)]
   : Array.from({ length: count }, (_, at) => Number(DS_FIRST_SEED) + at);
 
-it.each(seeds)('a job joins each record after the rows published before it, DS_SEED=%i', simulate);
+it.each(seeds)(
+  'a job joins each record after the rows published before it, DS_SEED=%i',
+  async (seed) => {
+    await simulate(seed);
+  },
+);
 
 it.each(Object.keys(JOIN_PLANTS))('the simulation detects that %s', async (name) => {
   const options = { signal: new AbortController().signal, progress() {}, firstSeed: 1, seeds: 200 };
