@@ -16,7 +16,9 @@ export interface Settings {
 
 export type GroupOptions = RaftMemberOptions & { readonly ring: Ring };
 
-export async function runNode(openJournal: (group: GroupOptions) => Promise<Journal<never>>) {
+export async function runNode(
+  openJournal: (group: GroupOptions) => Promise<Journal<never>>,
+): Promise<never> {
   const { self, peers, directory, bootstrap, tls }: Settings = JSON.parse(process.argv[2]!);
   const address = peers[self]!;
   const onProblem = (problem: unknown) => void process.send!({ problem: String(problem) });
