@@ -64,7 +64,7 @@ const trip = saga('trip', async (ctx) => {
   const refuse = (message: string) => (): never => {
     throw new NonRetryableError(message);
   };
-  await ctx.child('money', payment, undefined);
+  await ctx.child('money', payment, undefined, { compensate: null });
   await ctx.step('hotel', { run: () => {}, compensate: refuse('the hotel keeps the room') });
   await ctx.step('flight', { run: refuse('sold out') });
 });
