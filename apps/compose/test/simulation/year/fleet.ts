@@ -200,7 +200,14 @@ export class Fleet {
       run: ({ sagaId, idempotencyKey }) => effects.bill(sagaId, idempotencyKey),
     });
     const all = [bill, account(effects), ...orderVersions(release).map((v) => order(effects, v))];
-    const sagas = await openSagas({ journal, sagas: all, clock, random });
+    // The worker reports each entry that a broken account leaves unread, which the customers provoke.
+    const sagas = await openSagas({
+      journal,
+      sagas: all,
+      clock,
+      random,
+      onProblem: ports.onProblem,
+    });
     await sagas.schedule(bill, 'bill', nextQuarter);
     const stop = async (): Promise<void> => {
       reads.close();
