@@ -31,6 +31,8 @@ export interface SimulatedStoresOptions {
   readonly log?: 'ideal' | 'raft';
   /** Whether the stores behave as they must while a member still runs 0.5.0. */
   readonly isBesideOldMembers?: boolean;
+  /** The release that all members run. @default 6 */
+  readonly release?: number;
 }
 
 const RELEASE = 6;
@@ -51,9 +53,14 @@ export class SimulatedStores implements Deployment {
   readonly #processes: StoreProcess[] = [];
   #operator = 'a';
 
-  constructor({ world = { seed: 1 }, log, isBesideOldMembers }: SimulatedStoresOptions = {}) {
+  constructor({
+    world = { seed: 1 },
+    log,
+    isBesideOldMembers,
+    release = RELEASE,
+  }: SimulatedStoresOptions = {}) {
     this.world = new World(world);
-    this.#release = isBesideOldMembers ? undefined : RELEASE;
+    this.#release = isBesideOldMembers ? undefined : release;
     const logs = new IdealLogs(this.world);
     for (const id of MEMBERS) {
       this.#addNode(id, log === 'raft' ? raftGroupsOf : (ports) => logs.groupsOf(ports));

@@ -2,7 +2,12 @@
  * The control plane of one simulated store: its definition, its shards and its alteration. All nodes
  * read and write it directly, so it is a catalog that never fails.
  */
-import { initialConfig } from '../../src/alter/configuration.ts';
+import {
+  asBackfilled,
+  initialConfig,
+  NULL_ELEMENTS_RELEASE,
+  withNullElements,
+} from '../../src/alter/configuration.ts';
 import { Driver } from '../../src/alter/driver.ts';
 import type { Alteration, AlteredStore, ProgressRecord } from '../../src/alter/progress.ts';
 import { checkIndex, type Definition } from '../../src/definition.ts';
@@ -51,7 +56,10 @@ export class StoreRecord {
     const definition = changed({ shards: 1, ...(changes && { changes }) }, options);
     const shards = this.#withNewShards(name, [], definition);
     this.name = name;
-    this.state = { definition, shards, config: initialConfig(definition, release) };
+    const initial = initialConfig(definition, release);
+    const knowsNullElements = release !== undefined && release >= NULL_ELEMENTS_RELEASE;
+    const config = knowsNullElements ? asBackfilled(withNullElements(initial)) : initial;
+    this.state = { definition, shards, config };
     this.#nowMs = nowMs;
   }
 
