@@ -186,8 +186,8 @@ importers:
         specifier: 7.0.0
         version: 7.0.0
       tiny-lru:
-        specifier: 13.1.1
-        version: 13.1.1
+        specifier: 13.1.2
+        version: 13.1.2
       uuidv7:
         specifier: 1.2.1
         version: 1.2.1
@@ -2094,8 +2094,8 @@ packages:
   through2@3.0.2:
     resolution: {integrity: sha512-enaDQ4MUyP2W6ZyT6EsMzqBPZaM/avg8iuo+l2d3QCs0J+6RaqkHV/2/lOwDTueBHeJ/2LG9lrLW3d5rWPucuQ==}
 
-  tiny-lru@13.1.1:
-    resolution: {integrity: sha512-5yPLGQspKXPoVMbUj+o/JWV3FJA1WdQAtU7CWvHb+B+RSInhzGs+W2H6FOt3Z0uNnf2DC8BJExJa7AWPW1bzFw==}
+  tiny-lru@13.1.2:
+    resolution: {integrity: sha512-vx8M9Xjty9M4Kbd5aEa3kzVpIroyTVbP7Z2Cx224HrFcMPNuJZ9qd6vKf1TdMQw8cTnA4U7BGNQZiCr+HofD7g==}
     engines: {node: '>=14'}
 
   tinyqueue@3.0.0:
@@ -4265,7 +4265,7 @@ snapshots:
       inherits: 2.0.4
       readable-stream: 3.6.2
 
-  tiny-lru@13.1.1: {}
+  tiny-lru@13.1.2: {}
 
   tinyqueue@3.0.0: {}
 

@@ -4,9 +4,9 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { measureProxy } from './load.ts';
 
-const NGINX = '/usr/sbin/nginx';
+const NGINX = 'nginx';
 const version = /nginx\/(\S+)/.exec(String(spawnSync(NGINX, ['-v']).stderr))?.[1];
-if (!version) throw new Error(`${NGINX} is missing: install nginx, or pass --peers fastify`);
+if (!version) throw new Error('nginx is not on the PATH: install it, or pass --peers fastify');
 
 await measureProxy({
   name: 'nginx',
