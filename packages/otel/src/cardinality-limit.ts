@@ -17,8 +17,7 @@ export class CardinalityLimit {
     const bounded: Attributes = {};
     for (const name in attributes) {
       const value = attributes[name];
-      let seen = this.#seen.get(name);
-      if (!seen) this.#seen.set(name, (seen = new Set()));
+      const seen = this.#seen.getOrInsertComputed(name, () => new Set());
       if (seen.size < MAX_DISTINCT_VALUES) seen.add(value);
       bounded[name] = seen.has(value) ? value : '_OTHER';
       if (!seen.has(value)) this.#guard.overflows++;

@@ -50,9 +50,8 @@ export class Effects<Tx> {
           );
         }
         for (const { stream, records } of target.writes(items)) {
-          const merged = this.#output.get(stream) ?? [];
+          const merged = this.#output.getOrInsertComputed(stream, () => []);
           for (const record of records) merged.push(record);
-          this.#output.set(stream, merged);
         }
       },
       with: (change) => {

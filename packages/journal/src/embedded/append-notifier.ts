@@ -25,9 +25,7 @@ export class AppendNotifier {
       waiter.fail(this.#end);
       return;
     }
-    const others = this.#waiters.get(waiter.topic);
-    if (others === undefined) this.#waiters.set(waiter.topic, new Set([waiter]));
-    else others.add(waiter);
+    this.#waiters.getOrInsertComputed(waiter.topic, () => new Set()).add(waiter);
   }
 
   remove(waiter: Waiter): void {

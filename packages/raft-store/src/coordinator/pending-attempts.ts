@@ -64,9 +64,7 @@ export class PendingAttempts {
   ): Promise<Reply> {
     const waitMs = kind === 'changes' || kind === 'claim' ? LONG_POLL_OVERDUE_MS : OVERDUE_MS;
     const attempt = { member, overdueMs: this.#clock.monotonic() + waitMs };
-    let controller = this.#controllers.get(member);
-    if (controller === undefined)
-      this.#controllers.set(member, (controller = new AbortController()));
+    const controller = this.#controllers.getOrInsertComputed(member, () => new AbortController());
     this.#pending.add(attempt);
     this.#timer.set(attempt.overdueMs);
     try {

@@ -203,15 +203,12 @@ export class Router implements LinkParts {
 
   /** Concurrent calls share one request. */
   #refresh(shard: number): Promise<unknown> {
-    let refreshing = this.#refreshing.get(shard);
-    if (refreshing === undefined) {
-      refreshing = this.describe(shard, 'none')
+    return this.#refreshing.getOrInsertComputed(shard, () =>
+      this.describe(shard, 'none')
         .catch((error) => {
           if (!(error instanceof ShardRemoved)) throw error;
         })
-        .finally(() => this.#refreshing.delete(shard));
-      this.#refreshing.set(shard, refreshing);
-    }
-    return refreshing;
+        .finally(() => this.#refreshing.delete(shard)),
+    );
   }
 }

@@ -19,8 +19,7 @@ const totals = new WeakMap<Clock, { ms: number }>();
 
 /** The time that the consumer spends on an event counts towards the slice. */
 export async function* sliced<T>(events: AsyncIterable<T>, clock: Clock): AsyncGenerator<T> {
-  const total = totals.get(clock) ?? { ms: 0 };
-  totals.set(clock, total);
+  const total = totals.getOrInsertComputed(clock, () => ({ ms: 0 }));
   let count = 0;
   let sliceMs = MIN_SLICE_MS;
   let startMs = clock.monotonic();

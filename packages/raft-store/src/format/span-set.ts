@@ -18,12 +18,7 @@ export class SpanSet {
 
   /** Builds the set once for each array, which must not change afterwards. */
   static of(spans: readonly Span[]): SpanSet {
-    let set = built.get(spans);
-    if (set === undefined) {
-      set = new SpanSet(spans);
-      built.set(spans, set);
-    }
-    return set;
+    return built.getOrInsertComputed(spans, () => new SpanSet(spans));
   }
 
   has(key: Key): boolean {

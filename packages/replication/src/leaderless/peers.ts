@@ -266,12 +266,7 @@ export class Peers {
   }
 
   #peer(id: string): Peer {
-    let peer = this.#peers.get(id);
-    if (peer === undefined) {
-      peer = new Peer();
-      this.#peers.set(id, peer);
-    }
-    return peer;
+    return this.#peers.getOrInsertComputed(id, () => new Peer());
   }
 
   #remembered(id: string): [node: string, generation: number] | undefined {

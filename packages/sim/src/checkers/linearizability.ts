@@ -103,9 +103,7 @@ function partitionHistory<Input, Output>(
   const parts = new Map<string, number[]>();
   for (const [index, { input }] of history.entries()) {
     const part = partition?.(input) ?? '';
-    const indices = parts.get(part);
-    if (indices === undefined) parts.set(part, [index]);
-    else indices.push(index);
+    parts.getOrInsertComputed(part, () => []).push(index);
   }
   return parts;
 }

@@ -27,12 +27,7 @@ export class Forks {
   }
 
   fork(name: string): Random {
-    let stream = this.#streams.get(name);
-    if (stream === undefined) {
-      stream = seededRandom(this.#seed, name);
-      this.#streams.set(name, stream);
-    }
-    return stream;
+    return this.#streams.getOrInsertComputed(name, () => seededRandom(this.#seed, name));
   }
 }
 

@@ -47,8 +47,9 @@ export class PublishedRows {
    * the version of a commit that includes it.
    */
   sentBy(task: TaskId): Promise<number> {
-    const checks: Checks = this.#checks.get(taskName(...task)) ?? { latest: Promise.resolve() };
-    this.#checks.set(taskName(...task), checks);
+    const checks = this.#checks.getOrInsertComputed(taskName(...task), () => ({
+      latest: Promise.resolve(),
+    }));
     if (checks.queued !== undefined) return checks.queued;
 
     // A running check may have read the source before the caller's rows were published.

@@ -44,19 +44,13 @@ export class LockWaits implements Locks {
   }
 
   private ownerOf(attempt: Attempt): Owner {
-    let owner = this.owners.get(attempt);
-    if (owner === undefined) {
-      owner = new Owner(attempt.age);
-      this.owners.set(attempt, owner);
-    }
-    return owner;
+    return this.owners.getOrInsertComputed(attempt, () => new Owner(attempt.age));
   }
 
   private follow(owner: Owner, { waiting, deadlocks }: LockResult): Promise<void> | undefined {
     if (waiting === undefined) return undefined;
     owner.waiters ??= new Map();
-    const waiter = owner.waiters.get(waiting) ?? newWaiter();
-    owner.waiters.set(waiting, waiter);
+    const waiter = owner.waiters.getOrInsertComputed(waiting, newWaiter);
     for (const { victim, keys } of deadlocks) {
       const error = keyError('TXN_DEADLOCK', 'the transaction was aborted to end a deadlock', keys);
       (victim as Owner).deadlock = error;
