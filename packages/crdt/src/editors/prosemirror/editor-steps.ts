@@ -53,6 +53,12 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
     tail += 1;
   }
 
+  const isOneChild = before.length === after.length && head + tail === most - 1;
+  if (isOneChild && before[head]?.type === after[head]?.type) {
+    stepBlock(change, before[head] as Node, after[head] as Node, offset);
+    return;
+  }
+
   const oldMiddle = before.slice(head, before.length - tail);
   const newMiddle = after.slice(head, after.length - tail);
   for (const gap of gapsBetween(oldMiddle, newMiddle, (a, b) => a.eq(b)).reverse()) {
@@ -66,19 +72,25 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
       removed.length !== added.length ||
       !removed.every((node, nth) => isEditable(node, added[nth] as Node))
     ) {
-      replaceMiddle(change, Fragment.from(removed), now.copy(Fragment.from(added)), position);
+      const target = now.copy(Fragment.from(added));
+      const middle = middleOf(Fragment.from(removed), target.content);
+      if (middle) replaceMiddle(change, middle, target, position);
       continue;
     }
 
     position += Fragment.from(removed).size;
     for (let nth = removed.length - 1; nth >= 0; nth -= 1) {
       const oldNode = removed[nth] as Node;
-      const newNode = added[nth] as Node;
       position -= oldNode.nodeSize;
-      stepContent(change, oldNode, newNode, position + 1);
-      if (!oldNode.sameMarkup(newNode)) stepMarkup(change, oldNode, newNode, position);
+      stepBlock(change, oldNode, added[nth] as Node, position);
     }
   }
+}
+
+/** Edits the block at `position` in place. */
+function stepBlock(change: Transaction, old: Node, now: Node, position: number): void {
+  stepContent(change, old, now, position + 1);
+  if (!old.sameMarkup(now)) stepMarkup(change, old, now, position);
 }
 
 /** Changes the type, attributes and marks of the block at `position`, if the schema allows that. */
@@ -103,55 +115,72 @@ function canReplace({ doc }: Transaction, position: number, node: Node): boolean
   return fits && $at.nodeAfter !== null && node.type.validContent($at.nodeAfter.content);
 }
 
-/** Replaces the part of `old`, which starts at `position`, that differs from the content of `now`. */
-function replaceMiddle(change: Transaction, old: Fragment, now: Node, position: number): void {
-  const start = old.findDiffStart(now.content);
-  const ends = old.findDiffEnd(now.content);
-  if (start === null || ends === null) return;
+/** Returns the part between the equal start and the equal end of two contents, unless they are equal. */
+function middleOf(old: Fragment, now: Fragment): Gap | undefined {
+  const start = old.findDiffStart(now);
+  const ends = start === null ? null : old.findDiffEnd(now);
+  if (start === null || ends === null) return undefined;
   // From 'aa' to 'aaa', the equal start and the equal end overlap. The ends then move behind the start.
   const overlap = Math.max(0, start - Math.min(ends.a, ends.b));
-  change.replace(position + start, position + ends.a + overlap, now.slice(start, ends.b + overlap));
+  return { from: start, to: ends.a + overlap, start, end: ends.b + overlap };
+}
+
+/** Replaces the `middle` of the content that starts at `position` with that of `now`. */
+function replaceMiddle(change: Transaction, middle: Gap, now: Node, position: number): void {
+  change.replace(position + middle.from, position + middle.to, now.slice(middle.start, middle.end));
 }
 
 function stepInline(change: Transaction, old: Node, now: Node, start: number): void {
+  const middle = middleOf(old.content, now.content);
+  if (middle === undefined) return;
+  const isOneEdit = middle.from === middle.to || middle.start === middle.end;
   // The diff below needs one character for each position, which an inline node with content breaks.
-  const hasNested = [old, now].some(({ children }) => children.some(({ isLeaf }) => !isLeaf));
-  if (hasNested) {
-    replaceMiddle(change, old.content, now, start);
+  if (isOneEdit || hasNestedContent(old) || hasNestedContent(now)) {
+    replaceMiddle(change, middle, now, start);
     return;
   }
 
-  const first = old.content.findDiffStart(now.content);
-  const last = old.content.findDiffEnd(now.content);
-  if (first === null || last === null) return;
-  // One insertion or one deletion.
-  if (Math.min(last.a, last.b) <= first) {
-    replaceMiddle(change, old.content, now, start);
+  const oldText = old.textBetween(0, old.content.size, '', '\uFFFC');
+  const newText = now.textBetween(0, now.content.size, '', '\uFFFC');
+  if (oldText === newText) {
+    stepMarks(change, old, now, start);
     return;
   }
 
-  const [oldText, newText] = [old, now].map((node) =>
-    node.textBetween(0, node.content.size, '', '\uFFFC'),
-  );
-  const isSame = (a: string, b: string): boolean => a === b;
-  for (const gap of gapsBetween(oldText as string, newText as string, isSame).reverse()) {
+  for (const gap of gapsBetween(oldText, newText, (a, b) => a === b).reverse()) {
     const slice = new Slice(now.content.cut(gap.start, gap.end), 0, 0);
     change.replace(start + gap.from, start + gap.to, slice);
   }
+  stepMarks(change, change.doc.resolve(start).parent, now, start);
+}
 
-  // The characters are equal now. What remains are marks and inline nodes.
-  const edited = change.doc.resolve(start).parent;
-  if (edited.content.eq(now.content) || edited.content.size !== now.content.size) return;
-  now.forEach((node, offset) => {
-    const from = start + offset;
-    const to = start + offset + node.nodeSize;
-    if (edited.content.cut(offset, offset + node.nodeSize).eq(Fragment.from(node))) return;
-    if (!node.isText) change.replaceWith(from, to, node);
-    else {
-      change.removeMark(from, to);
-      for (const mark of node.marks) change.addMark(from, to, mark);
-    }
-  });
+function hasNestedContent({ children }: Node): boolean {
+  return children.some(({ isLeaf }) => !isLeaf);
+}
+
+/** Corrects the marks and inline nodes of a text block that has the right characters. */
+function stepMarks(change: Transaction, old: Node, now: Node, start: number): void {
+  if (old.content.size !== now.content.size) return;
+  // Walk the children of both together, and compare each two where they overlap.
+  let oldIndex = 0;
+  let newIndex = 0;
+  let oldEnd = start;
+  let newEnd = start;
+  for (let from = start; from < start + now.content.size;) {
+    if (oldEnd === from) oldEnd += old.child(oldIndex++).nodeSize;
+    if (newEnd === from) newEnd += now.child(newIndex++).nodeSize;
+    const was = old.child(oldIndex - 1);
+    const node = now.child(newIndex - 1);
+    const to = Math.min(oldEnd, newEnd);
+
+    if (was.isText && node.isText) {
+      for (const mark of was.marks)
+        if (!mark.isInSet(node.marks)) change.removeMark(from, to, mark);
+      for (const mark of node.marks) if (!mark.isInSet(was.marks)) change.addMark(from, to, mark);
+    } else if (!was.eq(node))
+      change.replaceWith(from, to, now.content.cut(from - start, to - start));
+    from = to;
+  }
 }
 
 /** The elements [`from`, `to`) of the old list became [`start`, `end`) of the new one. */

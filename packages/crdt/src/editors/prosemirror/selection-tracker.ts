@@ -12,9 +12,10 @@ import { Selection, TextSelection, type Transaction } from 'prosemirror-state';
 import type { EditorView } from 'prosemirror-view';
 import { partsOf } from '../../document/api/document.ts';
 import { placeOf } from '../../document/bindings/anchor.ts';
+import type { Item } from '../../document/state/contents.ts';
 import { type CursorRoom, cursorOf } from '../remote-cursors.ts';
 import { anchorInLine } from './anchors.ts';
-import type { Entry } from './block-tree.ts';
+import { ancestryOf, type Entry, type Line } from './block-tree.ts';
 import type { BoundContent } from './bound-content.ts';
 import { pathAt } from './from-prosemirror.ts';
 import type { Shown } from './to-prosemirror.ts';
@@ -24,12 +25,25 @@ type ObservingView = EditorView & {
   readonly domObserver?: { pendingRecords?(): unknown[]; flush(): void; flushSoon(): void };
 };
 
+/** A position in a block, and the block's text at the time. Every edit of a line replaces its spans. */
+interface Place {
+  readonly line: Line;
+  readonly spans: Line['spans'];
+  readonly offset: number;
+}
+
+/** One end of the selection, and where its anchor was last found. */
+interface End {
+  readonly anchor: string;
+  place: Place | undefined;
+}
+
 export class SelectionTracker {
   readonly #view: ObservingView;
   readonly #field: BoundContent;
   readonly #room: CursorRoom | undefined;
   /** The two ends of the selection. Empty if they are unknown. */
-  #anchors: readonly (string | undefined)[] = [];
+  #ends: readonly (End | undefined)[] = [];
   #publishedCursor = '';
 
   constructor(view: EditorView, field: BoundContent, room: CursorRoom | undefined) {
@@ -41,19 +55,19 @@ export class SelectionTracker {
   /** Records the selection as anchors and publishes it. */
   record(root: Shown | undefined): void {
     const { $anchor, $head } = this.#view.state.selection;
-    const head = this.#anchorAt($head, root);
-    const anchor = $anchor.pos === $head.pos ? head : this.#anchorAt($anchor, root);
-    this.#anchors = [anchor, head];
+    const head = this.#endAt($head, root);
+    const tail = $anchor.pos === $head.pos ? head : this.#endAt($anchor, root);
+    this.#ends = [tail, head];
 
     if (this.#room === undefined || !this.#view.hasFocus()) return;
-    const cursor = anchor && head ? cursorOf(anchor, head) : '';
+    const cursor = tail && head ? cursorOf(tail.anchor, head.anchor) : '';
     if (cursor !== this.#publishedCursor) this.#room.setPresence({ cursor });
     this.#publishedCursor = cursor;
   }
 
   /** Drops outdated anchors, so that the steps of the next change map the selection. */
   forget(): void {
-    this.#anchors = [];
+    this.#ends = [];
   }
 
   /** Removes the published cursor from the room. */
@@ -64,9 +78,9 @@ export class SelectionTracker {
   /** Puts the selection of `tr` at the anchors. Returns whether its steps had mapped it there. */
   keep(tr: Transaction, root: Shown): boolean {
     const { selection, storedMarks } = this.#view.state;
-    const [first, second] = selection instanceof TextSelection ? this.#anchors : [];
-    const anchor = this.positionOf(first, root);
-    const head = first === second ? anchor : this.positionOf(second, root);
+    const [first, second] = selection instanceof TextSelection ? this.#ends : [];
+    const anchor = first && this.#positionOfEnd(first, root);
+    const head = first === second ? anchor : second && this.#positionOfEnd(second, root);
     const isMapped = anchor === tr.selection.anchor && head === tr.selection.head;
     if (anchor !== undefined && head !== undefined && !isMapped) {
       const kept = TextSelection.between(tr.doc.resolve(anchor), tr.doc.resolve(head));
@@ -95,15 +109,27 @@ export class SelectionTracker {
     return true;
   }
 
-  /** Resolves an anchor, of this or another user, to a position in `root`. */
-  positionOf(anchor: string | undefined, root: Shown): number | undefined {
-    const place = anchor === undefined ? undefined : placeOf(partsOf(this.#field.document), anchor);
-    const found = place && this.#field.content?.layout.locate(place, place.position);
-    const start = found && startOf(root, found.line.entry, 0);
-    return found && start !== undefined ? start + found.offset : undefined;
+  /** Resolves another user's anchor to a position in `root`. */
+  positionOf(anchor: string, root: Shown): number | undefined {
+    return positionIn(root, this.#placeOf(anchor));
   }
 
-  #anchorAt($position: ResolvedPos, root: Shown | undefined): string | undefined {
+  /** Most remote edits are in other blocks, and then the anchor need not be resolved again. */
+  #positionOfEnd(end: End, root: Shown): number | undefined {
+    const { line, spans } = end.place ?? {};
+    const current = this.#field.content?.layout.entries.get(line?.entry.identity as Item)?.line;
+    if (!current || current !== line || current.spans !== spans)
+      end.place = this.#placeOf(end.anchor);
+    return positionIn(root, end.place);
+  }
+
+  #placeOf(anchor: string): Place | undefined {
+    const stored = placeOf(partsOf(this.#field.document), anchor);
+    const found = stored && this.#field.content?.layout.locate(stored, stored.position);
+    return found && { line: found.line, spans: found.line.spans, offset: found.offset };
+  }
+
+  #endAt($position: ResolvedPos, root: Shown | undefined): End | undefined {
     // After select-all, the position is outside any text block.
     const $at = $position.parent.inlineContent ? $position : Selection.near($position).$head;
     if (root?.node !== $at.doc) return undefined;
@@ -111,7 +137,8 @@ export class SelectionTracker {
     const line = path.at(-1)?.entry?.line;
     if (line === undefined || path.length - 1 > $at.depth) return undefined;
     const offset = $at.pos - $at.start(path.length - 1);
-    return anchorInLine(partsOf(this.#field.document), line, offset, 'left');
+    const anchor = anchorInLine(partsOf(this.#field.document), line, offset, 'left');
+    return anchor === undefined ? undefined : { anchor, place: undefined };
   }
 }
 
@@ -124,13 +151,27 @@ export function selectChange(tr: Transaction): void {
   tr.setSelection(Selection.near($end, -1)).scrollIntoView();
 }
 
-/** Returns where the content of `entry` starts, given where that of `shown` does. */
-function startOf(shown: Shown, entry: Entry, start: number): number | undefined {
-  if (shown.entry === entry) return shown.node.isTextblock ? start : undefined;
+function positionIn(root: Shown, place: Place | undefined): number | undefined {
+  const start = place && startOf(root, ancestryOf(place.line.entry), 0);
+  return place && start !== undefined ? start + place.offset : undefined;
+}
+
+/**
+ * Returns where the content of a leaf starts, given where that of `shown` does.
+ * @param ancestry the leaf and the blocks around it
+ */
+function startOf(shown: Shown, ancestry: readonly Entry[], start: number): number | undefined {
+  const leaf = ancestry[0];
+  if (shown.entry === leaf) return shown.node.isTextblock ? start : undefined;
+  const { children } = shown;
   let position = start;
-  for (const child of shown.children) {
-    const mayContain = child.entry === entry || child.children.length > 0;
-    const found = mayContain ? startOf(child, entry, position + 1) : undefined;
+  for (let index = 0; index < children.length; index += 1) {
+    const child = children[index] as Shown;
+    const { entry } = child;
+    // A wrapper that the schema requires has no entry.
+    const mayContain =
+      entry === leaf || (child.children.length > 0 && (!entry || ancestry.includes(entry)));
+    const found = mayContain ? startOf(child, ancestry, position + 1) : undefined;
     if (found !== undefined) return found;
     position += child.node.nodeSize;
   }

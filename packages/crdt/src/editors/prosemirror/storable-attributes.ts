@@ -22,20 +22,26 @@ export function storableNode(node: Node, stored?: Node): Node {
   const marks = mapIfChanged(node.marks, storableMark);
   if (node.isText) return node.mark(marks);
 
-  const before = stored?.children ?? [];
-  const growth = node.childCount - before.length;
-  const children = mapIfChanged(node.children, (child, index) => {
-    // A child before the edit has its old index, and one after it has shifted by `growth`.
-    const isShared = child === before[index] || child === before.at(index - growth);
-    return isShared ? child : storableNode(child, before[index]);
-  });
-
+  const children = storableChildren(node.children, stored?.children ?? []);
   // A node's default values are not stored, so they may be anything.
   const attrs = mapFields(node.attrs, (value, name) =>
     Object.is(value, type.spec.attrs?.[name]?.default) ? value : storableValue(value, 0),
   );
   if (attrs === node.attrs && marks === node.marks && children === node.children) return node;
   return type.create(attributesFor(type, attrs), Fragment.from(children), marks);
+}
+
+function storableChildren(children: readonly Node[], before: readonly Node[]): readonly Node[] {
+  const growth = children.length - before.length;
+  let copy: Node[] | undefined;
+  for (let index = 0; index < children.length; index += 1) {
+    const child = children[index] as Node;
+    // A child before the edit has its old index, and one after it has shifted by `growth`.
+    if (child === before[index] || child === before.at(index - growth)) continue;
+    const converted = storableNode(child, before[index]);
+    if (converted !== child) (copy ??= [...children])[index] = converted;
+  }
+  return copy ?? children;
 }
 
 function storableMark(mark: Mark): Mark {
