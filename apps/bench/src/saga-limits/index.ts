@@ -2,11 +2,12 @@
  * Jobs of one empty step under a limit of 2 for each of three tenants, against DBOS's partitioned queue.
  * A web process enqueues them, and two workers run them, on a private PostgreSQL.
  * `--costs` counts our queries behind a backlog and with five workers instead. `--paid` times paid
- * jobs behind a backlog (paid.ts), `--listing` times `find` and `watch` (listing.ts), and `--throttled`
- * measures a throttle (throttled.ts).
+ * jobs behind a backlog (paid.ts), `--listing` times `find` and `watch` (listing.ts), `--throttled`
+ * measures a throttle (throttled.ts), and `--backlog` drains `--jobs` sagas in a small heap (backlog.ts).
  */
 import type { Bench } from '../bench.ts';
 import { runProgram } from '../rounds.ts';
+import { measureBacklog } from './backlog.ts';
 import { ROWS } from './deployment.ts';
 
 export const bench: Bench = {
@@ -18,7 +19,9 @@ export const bench: Bench = {
     { name: ROWS.queries, unit: 'queries', better: 'lower', target: 'ours <= 6' },
     { name: ROWS.priorities, unit: '1/s', better: 'higher', target: 'ratio >= 1' },
   ],
+  settings: { jobs: '200000' },
   instead: {
+    backlog: measureBacklog,
     costs: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/ours.js`, '--costs'])),
     paid: async ({ folder }) =>

@@ -4,18 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { openSagas, saga } from '@ds/saga';
 import { openLsm } from '@ds/storage-lsm';
 import { inFolder } from '../folder.ts';
+import { medianMs } from './median-time.ts';
 
 const job = saga('job', (ctx) => ctx.step('work', { run: () => new Promise(() => {}) }));
-
-async function medianMs(call: () => Promise<unknown>): Promise<number> {
-  const times: number[] = [];
-  while (times.length < 21) {
-    const startMs = performance.now();
-    await call();
-    times.push(performance.now() - startMs);
-  }
-  return times.sort((a, b) => a - b)[10]!;
-}
 
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
