@@ -86,6 +86,14 @@ export function encodeOperation(operation: Operation, now: number): Uint8Array {
   return writer.copy();
 }
 
+/** The time and the unchecked JSON of a command. Undefined for an append. */
+export function splitOperation(command: Uint8Array): { now: number; json: unknown } | undefined {
+  if (command[0] !== OTHER) return undefined;
+  const reader = new ByteReader(command.subarray(1), 'a command of a journal');
+  const now = reader.varint();
+  return { now, json: JSON.parse(decoder.decode(reader.take(reader.end - reader.at))) };
+}
+
 /** Whether a command is a step of retention or of a purge, which rewrites up to a thousand records. */
 export function isMaintenanceCommand(command: Uint8Array): boolean {
   if (argument('isMaintenanceCommand: the command', command, bytes)[0] !== OTHER) return false;
@@ -99,10 +107,7 @@ export function decodeCommand(command: Uint8Array): Command {
   const kind = reader.u8();
   const now = reader.varint();
   assertArgument(kind <= OTHER && now < MAX_TIME, 'a command must have a valid kind and time');
-  if (kind === OTHER) {
-    const text = decoder.decode(reader.take(reader.end - reader.at));
-    return { now, operation: checkOperation(JSON.parse(text)) };
-  }
+  if (kind === OTHER) return { now, operation: checkOperation(splitOperation(command)!.json) };
   const writes = listOf(reader, decodeWrite);
   const streams = new Set(writes.map(({ stream }) => stream));
   assertArgument(
@@ -135,7 +140,8 @@ function checkOperation(given: unknown): Operation {
       return [name, argument('clear: from', first, integer(0))];
     case 'delete': {
       const stream = argument('delete: the stream', first, streamName);
-      if (second === undefined) return [name, stream];
+      // A null suspends the position that follows it (deletion-condition.ts).
+      if (second === undefined || second === null) return [name, stream];
       return [name, stream, argument('delete: the position', second, integer(0))];
     }
     case 'retain': {
