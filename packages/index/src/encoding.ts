@@ -1,5 +1,6 @@
 /** The keys of an index, and the primitives of its records. See docs/format.md. */
 import { ByteReader, ByteWriter } from '@ds/internal';
+import { textOf as validTextOf } from '@ds/storage/internal';
 import { corrupt } from './errors.ts';
 
 const encoder = new TextEncoder();
@@ -9,6 +10,7 @@ const floatBytes = new Uint8Array(float.buffer);
 
 /** The size of a number in a key. Big-endian, so that keys sort numerically. */
 export const NUMBER_BYTES = 7;
+export const FLOAT_BYTES = 8;
 /** Below this length a loop is faster than a call to the native codec. */
 const SHORT_TEXT = 32;
 
@@ -30,14 +32,14 @@ export function utf8(text: string): Uint8Array {
 }
 
 export function textOf(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
-  if (end - start <= SHORT_TEXT) {
-    let text = '';
-    for (let at = start; at < end && bytes[at]! < 0x80; at += 1) {
-      text += String.fromCharCode(bytes[at]!);
-    }
-    if (text.length === end - start) return text;
-  }
-  return decoder.decode(bytes.subarray(start, end));
+  return validTextOf(bytes, start, end) ?? decoder.decode(bytes.subarray(start, end));
+}
+
+/** The number that {@link RecordWriter.float} wrote at `start`, in a record that ends at `end`. */
+export function floatAt(bytes: Uint8Array, start: number, end: number): number {
+  if (start + FLOAT_BYTES > end) throw corrupt('unexpected end of data');
+  for (let at = 0; at < FLOAT_BYTES; at += 1) floatBytes[at] = bytes[start + at]!;
+  return float.getFloat64(0);
 }
 
 export function numberAt(key: Uint8Array, start: number): number {

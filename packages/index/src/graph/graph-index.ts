@@ -6,15 +6,19 @@
  */
 import { checkOptions, flag, integer } from '@ds/internal';
 import type { Transaction, WithTypedView } from '@ds/storage';
+import type { EntrySpans } from '@ds/storage/internal';
 import {
   compareText,
   decodeJson,
   encodeJson,
+  floatAt,
   RecordReader,
   RecordWriter,
   textOf,
 } from '../encoding.ts';
+import { corrupt } from '../errors.ts';
 import { Budget } from '../query-budget.ts';
+import { forEachEntry } from '../scan.ts';
 import {
   checkId,
   INDEX_FIELDS,
@@ -134,13 +138,10 @@ class PropertyGraph extends StoredIndex<GraphElement, string, GraphElement> impl
       const found: Neighbor[] = [];
       for (const space of SPACES[way]) {
         const prefix = this.keys.of(space, vertex, ...labels);
-        for (const { key, value } of this.store.range({ prefix, views: true })) {
+        forEachEntry(this.store, { prefix, views: true }, (entry) => {
           budget.spend(1);
-          const reader = new RecordReader(value);
-          const id = reader.text();
-          const edge = textOf(key, key.lastIndexOf(0, key.length - 2) + 1, key.length - 1);
-          found.push({ id, edge, weight: reader.remaining > 0 ? reader.float() : 1 });
-        }
+          found.push(decodeNeighbor(entry));
+        });
       }
       return found;
     };
@@ -182,4 +183,22 @@ class PropertyGraph extends StoredIndex<GraphElement, string, GraphElement> impl
       [this.keys.of(GRAPH.in, to, label, id), from],
     ];
   }
+}
+
+/** Decodes an adjacency entry. Its key ends with the edge's id, and its value is as in `apply`. */
+function decodeNeighbor(entry: EntrySpans): Neighbor {
+  const { keyBytes, keyEnd, valueBytes, valueStart, valueEnd } = entry;
+  let edgeStart = keyEnd - 1;
+  while (edgeStart > entry.keyStart && keyBytes[edgeStart - 1] !== 0) edgeStart -= 1;
+
+  const reader = new RecordReader(valueBytes, valueStart);
+  const idLength = reader.integer();
+  const idStart = valueBytes.length - reader.remaining;
+  const idEnd = idStart + idLength;
+  if (idEnd > valueEnd) throw corrupt('unexpected end of data');
+  return {
+    id: textOf(valueBytes, idStart, idEnd),
+    edge: textOf(keyBytes, edgeStart, keyEnd - 1),
+    weight: idEnd < valueEnd ? floatAt(valueBytes, idEnd, valueEnd) : 1,
+  };
 }

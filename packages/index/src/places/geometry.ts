@@ -103,6 +103,26 @@ export function minKmTo(from: Point, { south, west, north, east }: Box): number 
   return km * (1 - SLACK) - SLACK_KM;
 }
 
+/**
+ * A box that contains every point within `km` of `center`. Its sides are the meridians that touch
+ * the circle. A circle around a pole has all longitudes.
+ */
+export function boxAround({ lat, lon }: Point, km: number): Box {
+  const angle = (km * (1 + SLACK) + SLACK_KM) / EARTH_RADIUS_KM;
+  const south = Math.max(lat - angle / RADIANS, -90);
+  const north = Math.min(lat + angle / RADIANS, 90);
+  const sine = (Math.sin(angle) / cosine(lat)) * (1 + SLACK);
+  if (south === -90 || north === 90 || sine >= 1) return { south, west: -180, north, east: 180 };
+  const gap = Math.asin(sine) / RADIANS;
+  const [west, east] = [lon - gap, lon + gap];
+  return {
+    south,
+    west: west < -180 ? west + 360 : west,
+    north,
+    east: east > 180 ? east - 360 : east,
+  };
+}
+
 /** Whether `box` shares a point with `cell`, which must not cross the antimeridian. */
 export function intersects(box: Box, cell: Box): boolean {
   if (cell.north < box.south || cell.south > box.north) return false;

@@ -7,16 +7,19 @@
  * queued cell, whose distance is a lower bound, so points leave the queue in order of distance.
  */
 import { checkOptions, integer, MinHeap, number } from '@ds/internal';
-import type { Entry, Transaction, WithTypedView } from '@ds/storage';
+import type { Transaction, WithTypedView } from '@ds/storage';
+import { copyOf, type EntrySpans } from '@ds/storage/internal';
 import {
   compareText,
+  FLOAT_BYTES,
+  floatAt,
   NUMBER_BYTES,
   numberAt,
-  RecordReader,
   RecordWriter,
   textOf,
 } from '../encoding.ts';
 import { Budget } from '../query-budget.ts';
+import { forEachEntry } from '../scan.ts';
 import {
   checkId,
   INDEX_FIELDS,
@@ -28,6 +31,7 @@ import {
 import { type Cell, children, codeOf, cover, MAX_LEVEL } from './cells.ts';
 import {
   type Box,
+  boxAround,
   checkBox,
   checkPoint,
   contains,
@@ -118,14 +122,15 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
     this.checkNotDropped();
     const budget = new Budget('maxPoints', maxPoints);
     const radius = Math.min(km, this.#boundFor(center, limit));
+    // Comparing with a box needs no trigonometry, and rules out most cells and points.
+    const box = boxAround(center, radius);
     const cells = new MinHeap<Unread & { km: number }>((a, b) => a.km - b.km);
     const places = new MinHeap<NearbyPlace>((a, b) => a.km - b.km || compareText(a.id, b.id));
     const enqueue = ({ cell, after }: Unread): void => {
       const km = minKmTo(center, cell);
       if (km <= radius) cells.push({ cell, after, km });
     };
-    for (const cell of cover((each) => minKmTo(center, each) <= radius, COVER_CELLS))
-      enqueue({ cell });
+    for (const cell of cover((each) => intersects(box, each), COVER_CELLS)) enqueue({ cell });
     const found: NearbyPlace[] = [];
     while (found.length < limit && cells.size + places.size > 0) {
       const isPlaceNext =
@@ -134,9 +139,11 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
         found.push(places.pop()!);
         continue;
       }
-      const rest = this.#read(cells.pop()!, budget, (key, { lat, lon }) => {
+      const rest = this.#read(cells.pop()!, budget, (entry, point) => {
+        if (!contains(box, point)) return;
+        const { lat, lon } = point;
         const km = kmTo(center, lat, lon);
-        if (km <= radius) places.push({ id: this.#idOf(key), lat, lon, km });
+        if (km <= radius) places.push({ id: this.#idOf(entry), lat, lon, km });
       });
       rest.forEach(enqueue);
     }
@@ -153,9 +160,9 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
     const stack: Unread[] = cells.reverse().map((cell) => ({ cell }));
     const found: Place[] = [];
     while (found.length < limit && stack.length > 0) {
-      const rest = this.#read(stack.pop()!, budget, (key, point) => {
+      const rest = this.#read(stack.pop()!, budget, (entry, point) => {
         if (found.length < limit && contains(box, point))
-          found.push({ id: this.#idOf(key), ...point });
+          found.push({ id: this.#idOf(entry), ...point });
       });
       stack.push(...rest.filter(({ cell }) => intersects(box, cell)).reverse());
     }
@@ -168,12 +175,16 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
     const prefix = this.keys.of(PLACES.byCell);
     const key = this.keys.of(PLACES.byCell, codeOf(center));
     const distances: number[] = [];
-    for (const side of [{ gte: key }, { lt: key, reverse: true }]) {
-      for (const { value } of this.store.range({ ...side, prefix, limit: count, views: true })) {
-        const { lat, lon } = decodePoint(value);
-        distances.push(kmTo(center, lat, lon));
-      }
-    }
+    const measure = ({ valueBytes, valueStart, valueEnd }: EntrySpans): void => {
+      const { lat, lon } = decodePoint(valueBytes, valueStart, valueEnd);
+      distances.push(kmTo(center, lat, lon));
+    };
+    forEachEntry(this.store, { prefix, gte: key, limit: count, views: true }, measure);
+    forEachEntry(
+      this.store,
+      { prefix, lt: key, reverse: true, limit: count, views: true },
+      measure,
+    );
     return distances.sort((a, b) => a - b)[count - 1] ?? Number.POSITIVE_INFINITY;
   }
 
@@ -181,21 +192,21 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
   #read(
     { cell, after }: Unread,
     budget: Budget,
-    visit: (key: Uint8Array, point: Point) => void,
+    visit: (entry: EntrySpans, point: Point) => void,
   ): Unread[] {
     const { keys } = this;
-    const entries: Iterable<Entry> = this.store.range({
+    const bounds = {
       gt: after ?? keys.of(PLACES.byCell, cell.first),
       lt: keys.of(PLACES.byCell, cell.first + cell.span),
       limit: POINTS_PER_READ,
       views: true,
-    });
+    };
     let count = 0;
     let last: Uint8Array | undefined;
-    for (const { key, value } of entries) {
-      visit(key, decodePoint(value));
-      if (++count === POINTS_PER_READ) last = new Uint8Array(key);
-    }
+    forEachEntry(this.store, bounds, (entry) => {
+      visit(entry, decodePoint(entry.valueBytes, entry.valueStart, entry.valueEnd));
+      if (++count === POINTS_PER_READ) last = copyOf(entry.keyBytes, entry.keyStart, entry.keyEnd);
+    });
     budget.spend(count);
     if (last === undefined) return [];
     const code = numberAt(last, keys.start);
@@ -204,8 +215,8 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
       .map((part) => ({ cell: part, after: code >= part.first ? last : undefined }));
   }
 
-  #idOf(key: Uint8Array): string {
-    return textOf(key, this.keys.start + NUMBER_BYTES, key.length - 1);
+  #idOf({ keyBytes, keyStart, keyEnd }: EntrySpans): string {
+    return textOf(keyBytes, keyStart + this.keys.start + NUMBER_BYTES, keyEnd - 1);
   }
 
   protected prepareId(id: unknown): string {
@@ -236,7 +247,6 @@ class ZOrderIndex extends StoredIndex<Point, string, Point> implements PlaceInde
   }
 }
 
-function decodePoint(bytes: Uint8Array): Point {
-  const reader = new RecordReader(bytes);
-  return { lat: reader.float(), lon: reader.float() };
+function decodePoint(bytes: Uint8Array, start = 0, end: number = bytes.length): Point {
+  return { lat: floatAt(bytes, start, end), lon: floatAt(bytes, start + FLOAT_BYTES, end) };
 }

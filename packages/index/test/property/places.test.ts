@@ -123,3 +123,16 @@ it('malformed coordinates get a typed error', async () => {
   ];
   for (const call of calls) expect(await codeOf(call)).toBe('INDEX_INVALID_COORDINATE');
 });
+
+it('a point at exactly the radius is found, in every direction and at every latitude', async () => {
+  const offset = fc
+    .tuple(fc.integer({ min: -1_000, max: 1_000 }), fc.constantFrom(1e-12, 1e-6, 1e-3, 0.1))
+    .map(([steps, size]) => steps * size);
+  const property = fc.property(point, offset, offset, async (center, north, east) => {
+    const lat = Math.max(-90, Math.min(center.lat + north, 90));
+    const place = { lat, lon: ((center.lon + east + 540) % 360) - 180 };
+    const index = await open([place]);
+    expect(index.near(center, { km: distanceKm(center, place) })).toHaveLength(1);
+  });
+  await fc.assert(property, { numRuns: 500 });
+});

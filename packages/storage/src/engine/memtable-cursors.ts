@@ -1,5 +1,5 @@
 /** The cursors of a memtable. Inserts do not invalidate them, because nodes are never removed. */
-import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
+import { type Cursor, NO_BYTES } from './cursor.ts';
 import type { Memtable } from './memtable.ts';
 import {
   KEY_LENGTH,
@@ -185,8 +185,13 @@ export class SnapshotCursor extends MemtableCursor {
     const { nodes, data } = this.table;
     if (nodes[node + WORD] !== nodes[this.node + WORD]) return false;
     if (nodes[node + SECOND_WORD] !== nodes[this.node + SECOND_WORD]) return false;
+    const { keyStart, keyEnd } = this;
+    if (nodes[node + KEY_LENGTH] !== keyEnd - keyStart) return false;
+    // Compare from the end, where neighbouring keys usually differ.
     const start = nodes[node + KEY_START]!;
-    const end = start + nodes[node + KEY_LENGTH]!;
-    return compareRanges(data, start, end, data, this.keyStart, this.keyEnd) === 0;
+    for (let i = keyEnd - keyStart - 1; i >= 0; i -= 1) {
+      if (data[start + i] !== data[keyStart + i]) return false;
+    }
+    return true;
   }
 }
