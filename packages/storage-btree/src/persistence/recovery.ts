@@ -50,8 +50,11 @@ export interface Recovered {
   readonly unmerged?: { readonly memtable: Memtable | undefined; readonly damage: StorageError };
 }
 
-/** Recovers the store, or creates it with id `newStoreId`. The caller must hold the lock. */
-export async function recover(options: ResolvedOptions, newStoreId: number): Promise<Recovered> {
+/** Recovers the store, or creates it with the id from `newStoreId`. The caller must hold the lock. */
+export async function recover(
+  options: ResolvedOptions,
+  newStoreId: () => number,
+): Promise<Recovered> {
   const data = await openDataFile(options, newStoreId);
   try {
     return await recoverFrom(data, options).catch((error) => withoutMerging(data, options, error));

@@ -46,7 +46,7 @@ class Subject {
     const fileSystem = new MemoryFileSystem();
     fileSystem.mkdir('d');
     return new Subject(
-      await openDataFile(resolveOptions({ ...TINY, fileSystem, directory: 'd' }), 1),
+      await openDataFile(resolveOptions({ ...TINY, fileSystem, directory: 'd' }), () => 1),
     );
   }
 
