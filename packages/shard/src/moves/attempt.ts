@@ -245,12 +245,16 @@ export class Attempt {
     await batcher.flush();
   }
 
-  /** Reads a span of a shard, linearizably. */
-  async *pages(id: string, { start, end: lt }: Span): AsyncGenerator<Entry[], void> {
+  /** Reads a span of a shard, linearizably, in pages of at most `limit` entries. */
+  async *pages(
+    id: string,
+    { start, end: lt }: Span,
+    limit: number = PAGE_ENTRIES,
+  ): AsyncGenerator<Entry[], void> {
     const kv = this.#locked.get(id)?.kv ?? (await this.handle(id));
     for (let from: { gte: Uint8Array } | { gt: Uint8Array } = { gte: start }; ;) {
       await this.heartbeat();
-      const bounds: Bounds = { ...from, lt, limit: PAGE_ENTRIES };
+      const bounds: Bounds = { ...from, lt, limit };
       const { entries, more } = await this.call((signal) =>
         kv.range(bounds, { consistency: 'linearizable', signal }),
       );

@@ -31,6 +31,8 @@ import { assign, rangeBefore, rangeOf } from './ranges.ts';
 
 /** Bounds the freeze and the memory when records are tiny. */
 const MAX_PIECE_RECORDS = 4096;
+/** Requests wait while a frozen piece is read, so that read takes larger pages and fewer round trips. */
+const FROZEN_PAGE_ENTRIES = 1024;
 
 /** A record as the target holds it. */
 interface Copy {
@@ -177,7 +179,7 @@ export class PieceMove {
         await batcher.add(removal(old));
       }
     };
-    for await (const page of attempt.pages(this.range.shard, span)) {
+    for await (const page of attempt.pages(this.range.shard, span, FROZEN_PAGE_ENTRIES)) {
       for (const entry of page) {
         this.records += 1;
         this.bytes += entry.key.length + entry.value.length;
