@@ -19,7 +19,7 @@ const TEN_TIMES = 'h. ten times the corpus';
 export const bench: Bench = {
   package: 'index',
   ours: 'ours',
-  peers: ['minisearch', 'fts5', 'geokdbush', 'graphology', 'hyparquet'],
+  peers: ['minisearch', 'fts5', 'geokdbush', 'graphology', 'hyparquet', 'floor'],
   measures: [
     { name: ROWS.indexing, ...lower('ms'), target: 'ratio >= 1', against: 'minisearch' },
     { name: ROWS.query, ...lower('µs'), target: 'ratio >= 1', against: 'minisearch' },

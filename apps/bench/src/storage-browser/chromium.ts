@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { BrowserRun } from '@ds/internal/browsers';
 import type { RoundReport } from '../bench.ts';
 
-const PAGE = fileURLToPath(import.meta.url).replace(
+export const PAGE: string = fileURLToPath(import.meta.url).replace(
   /[/\\](dist|src)[/\\].*$/,
   '/src/storage-browser/page',
 );

@@ -7,7 +7,7 @@ const leads = { target: 'ratio >= 1', against: 'sqlite' } as const;
 export const bench: Bench = {
   package: 'storage-browser',
   ours: 'ours',
-  peers: ['storage-lsm', 'sqlite', 'browser-level'],
+  peers: ['storage-lsm', 'sqlite', 'browser-level', 'floor'],
   settings: { records: '50000' },
   measures: [
     { name: 'a. load', ...rate, ...leads },

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { BrowserRun } from '@ds/internal/browsers';
 import type { RoundReport } from '../bench.ts';
 
-const PAGE = fileURLToPath(import.meta.url).replace(
+export const PAGE: string = fileURLToPath(import.meta.url).replace(
   /[/\\](dist|src)[/\\].*$/,
   '/src/storage-tabs/page',
 );
@@ -20,8 +20,9 @@ export async function measureInChromium(
   subject: string,
   about: Omit<RoundReport, 'figures'>,
   library: string,
+  page = `${PAGE}/workload.ts`,
 ): Promise<void> {
-  const run = await BrowserRun.serve('chromium', { page: `${PAGE}/workload.ts`, library });
+  const run = await BrowserRun.serve('chromium', { page, library });
   try {
     run.launch(`/page?${new URLSearchParams({ ...readSettings(), subject })}`);
     console.log(JSON.stringify({ ...about, figures: await run.next() }));

@@ -1,5 +1,6 @@
 /** The store that all tabs share, called from a page in Chromium, beside two libraries on IndexedDB. */
 import type { Bench } from '../bench.ts';
+import { ROWS } from './page/opening.ts';
 
 const rate = { unit: 'calls/s', better: 'higher' } as const;
 const batch = { ...rate, target: 'ratio >= 5' } as const;
@@ -7,7 +8,7 @@ const batch = { ...rate, target: 'ratio >= 5' } as const;
 export const bench: Bench = {
   package: 'storage-tabs',
   ours: 'ours',
-  peers: ['dexie', 'idb-keyval'],
+  peers: ['dexie', 'idb-keyval', 'floor'],
   /** `engine` is btree or lsm. With the `tab` second, another tab hosts our engine. */
   settings: { records: '20000', engine: 'btree', tab: 'second' },
   measures: [
@@ -16,6 +17,7 @@ export const bench: Bench = {
     { name: 'c. get', ...rate },
     { name: 'd. put', ...rate },
     { name: 'e. page of 20', ...rate, against: 'dexie' },
-    { name: 'f. open and first get', unit: 'ms', better: 'lower' },
+    { name: ROWS.open, unit: 'ms', better: 'lower' },
+    { name: ROWS.openAgain, unit: 'ms', better: 'lower' },
   ],
 };

@@ -1,5 +1,6 @@
-/** Loads records, reloads the page, and then reads and writes random ones from the main thread. */
+/** Loads records, reloads the page twice, and then reads and writes random ones from the main thread. */
 import { draws } from '../../random.ts';
+import { pause, ROWS } from './opening.ts';
 import { SUBJECTS, type Subject, type User } from './subjects.ts';
 
 declare function report(value: unknown): Promise<unknown>;
@@ -15,7 +16,6 @@ const draw = draws(1);
 const keyOf = (i: number): string => `user:${String(i).padStart(8, '0')}`;
 const anyIndex = (): number => Math.floor(draw() * (records - PAGE));
 const anyBatch = (): number[] => Array.from({ length: BATCH }, anyIndex);
-const pause = (): Promise<unknown> => new Promise((resolve) => setTimeout(resolve, 1_000));
 
 function entryOf(i: number): [string, User] {
   const user = { name: `User ${i}`, email: `user${i}@example.com`, age: i % 90, tags: ['a', 'b'] };
@@ -51,20 +51,23 @@ async function load(): Promise<void> {
   location.replace(`/page?${settings}&step=open`);
 }
 
+/** Only the first time follows writes, so only then does an engine have a log to replay. */
 async function reopen(): Promise<void> {
   await pause();
   const startMs = performance.now();
   const store = await open();
   check([await store.get(keyOf(0))], 1);
-  const openMs = performance.now() - startMs;
-  if (settings.get('tab') !== 'second') return measure(store, openMs);
+  settings.append('openMs', `${performance.now() - startMs}`);
+  if (settings.getAll('openMs').length === 1) return location.replace(`/page?${settings}`);
+  if (settings.get('tab') !== 'second') return measure(store);
   settings.set('step', 'measure');
-  window.open(`/page?${settings}&openMs=${openMs}`, '_blank', 'noopener');
+  window.open(`/page?${settings}`, '_blank', 'noopener');
 }
 
-async function measure(store: Subject, openMs: number): Promise<void> {
+async function measure(store: Subject): Promise<void> {
   await pause();
   const { page } = store;
+  const [openMs, openAgainMs] = settings.getAll('openMs').map(Number);
   await report({
     'b. get 1,000': await callsPerSecond(async () =>
       check(await store.getMany(anyBatch().map(keyOf)), BATCH),
@@ -74,11 +77,12 @@ async function measure(store: Subject, openMs: number): Promise<void> {
       page && (await callsPerSecond(async () => check(await page(keyOf(anyIndex()), PAGE), PAGE))),
     'd. put': await callsPerSecond(() => store.put(...entryOf(anyIndex()))),
     'a. put 1,000': await callsPerSecond(() => store.putMany(anyBatch().map(entryOf))),
-    'f. open and first get': openMs,
+    [ROWS.open]: openMs,
+    [ROWS.openAgain]: openAgainMs,
   });
 }
 
 const step = settings.get('step');
 if (step === null) await load();
 else if (step === 'open') await reopen();
-else await measure(await open(), Number(settings.get('openMs')));
+else await measure(await open());

@@ -1,0 +1,4 @@
+import { openOneFile } from '../../storage-browser/page/one-file.ts';
+
+await openOneFile();
+globalThis.postMessage('open');
