@@ -23,7 +23,7 @@ interface PlantedBug {
   readonly patch?: Patch;
   readonly clock?: (clock: Clock) => Clock;
   /** The fault that exposes the bug. */
-  readonly shownBy?: 'sleeps' | 'changes';
+  readonly shownBy?: 'sleeps' | 'changes' | 'lapses';
   /** Needs hundreds of seeds, so only `npm run planted` runs it. */
   readonly isRare?: true;
   /** A simpler run that replaces the full simulation. */
@@ -128,6 +128,16 @@ export const plantedBugs: readonly PlantedBug[] = [
       find: 'start === undefined || isBehind',
       replace: 'start === undefined',
     },
+    isRare: true,
+  },
+  {
+    name: 'a tag is deleted under a view from before the call',
+    patch: {
+      file: `${SOURCES}/cluster-cache.ts`,
+      find: "scope.by === 'key' ? this.#ownership.lastView : undefined",
+      replace: 'this.#ownership.lastView',
+    },
+    shownBy: 'lapses',
     isRare: true,
   },
   {

@@ -62,6 +62,11 @@ export class OwnershipTracker {
     return this.#isTrusted ? this.#seen.at(-1)?.view : undefined;
   }
 
+  /** The latest view, which may be outdated. */
+  get lastView(): ClusterView | undefined {
+    return this.#seen.at(-1)?.view;
+  }
+
   /** The start of the latest view, for operations that cover all keys. */
   get latest(): Start | undefined {
     return this.#isTrusted ? this.#seen.at(-1) : undefined;

@@ -308,7 +308,8 @@ describe('a cluster cache', () => {
     if (lost === 'view') cluster.views.set('b', undefined);
     else cluster.views.set('a', { ...cluster.view, epoch: 2, ownerOf: () => ({ node: 'c' }) });
     let error: unknown;
-    const deletion = cluster.cache('b').delete('key', { timeoutMs: 100 });
+    const method = lost === 'view' ? 'deleteTag' : 'delete';
+    const deletion = cluster.cache('b')[method]('key', { timeoutMs: 100 });
     deletion.catch((reason) => {
       error = reason;
     });
@@ -316,6 +317,38 @@ describe('a cluster cache', () => {
     expect(error).toBeUndefined();
     await cluster.world.runFor(20);
     expect(error).toMatchObject({ code: 'CACHE_NOT_INVALIDATED' });
+  });
+
+  it('deletes a key from a process that has lost its view, and raises no alert', async () => {
+    const cluster = await settled();
+    cluster.views.set('b', undefined);
+    cluster.view = { ...cluster.view, epoch: 2 };
+    for (let round = 0; round < 4; round += 1) {
+      await cluster.world.runFor(LEASE_MS);
+      await cluster.done(cluster.cache('c').fetch('key', () => round));
+      expect(cluster.cache('c').get('key')).toBe(round);
+      await cluster.done(cluster.cache('b').delete('key'));
+      expect(cluster.cache('c').get('key')).toBeUndefined();
+    }
+    expect(cluster.problems).toEqual([]);
+  });
+
+  it('rejects the deletion of a key that has moved since the last view', async () => {
+    const cluster = await settled();
+    cluster.views.set('b', undefined);
+    cluster.view = { ...cluster.view, epoch: 2, ownerOf: () => ({ node: 'c' }) };
+    await expect(cluster.done(cluster.cache('b').delete('key'))).rejects.toThrow(
+      'no confirmation from a, and this process has no current view',
+    );
+  });
+
+  it('completes the deletion of a tag whose view lapses after it has begun', async () => {
+    const cluster = await settled();
+    await cluster.done(cluster.cache('c').fetch('key', () => 'old', { tags: ['tag'] }));
+    const deletion = cluster.cache('b').deleteTag('tag');
+    cluster.views.set('b', undefined);
+    await cluster.done(deletion);
+    expect(cluster.cache('c').get('key')).toBeUndefined();
   });
 
   it("lets a deletion's attempt wait out a sharer's lease beyond the timeout", async () => {

@@ -43,8 +43,8 @@ export interface ClusterRun {
 export interface ClusterRunOptions {
   /** Plants a bug in each node's clock. */
   readonly wrapClock?: ((clock: Clock) => Clock) | undefined;
-  /** Forces suspends or view changes in every run. */
-  readonly always?: 'sleeps' | 'changes' | undefined;
+  /** Forces suspends or view changes in every run. With `'lapses'`, nodes also lose their views. */
+  readonly always?: 'sleeps' | 'changes' | 'lapses' | undefined;
   /** Receives the event count, even if the run fails. */
   readonly onEnd?: (events: number) => void;
 }
@@ -77,6 +77,8 @@ class Oracle {
 
 /** The sequence of views, which each node learns with a delay. */
 class Views {
+  /** The nodes that do not know the view at present. */
+  readonly lapsed = new Set<string>();
   readonly #world: World;
   readonly #random: () => number;
   readonly #views: { readonly ring: HashRing; readonly knownAtMs: Map<string, number> }[] = [];
@@ -101,7 +103,8 @@ class Views {
     this.#views.push({ ring: new HashRing({ epoch, nodes }), knownAtMs });
   }
 
-  at(node: string): HashRing {
+  at(node: string): HashRing | undefined {
+    if (this.lapsed.has(node)) return undefined;
     return this.#views.findLast(({ knownAtMs }) => knownAtMs.get(node)! <= this.#world.now)!.ring;
   }
 }
@@ -168,7 +171,8 @@ export async function runCluster(
     maxDriftPpm,
   });
   if (sleeps) putToSleep(world, counts);
-  if (chance() < 0.5 || always === 'changes') changeViews(world, views);
+  if (chance() < 0.5 || always === 'changes' || always === 'lapses') changeViews(world, views);
+  if (always === 'lapses') lapseViews(world, views);
   try {
     await world.runFor(CHAOS_MS);
     storm.stop();
@@ -197,6 +201,18 @@ function putToSleep(world: World, counts: Counts): void {
       }
       next();
     });
+  };
+  next();
+}
+
+/** Takes the view from one node after another, for a moment or for several changes of the view. */
+function lapseViews(world: World, views: Views): void {
+  const random = world.fork('lapses');
+  const next = (): void => {
+    views.lapsed.clear();
+    if (world.now > CHAOS_MS) return;
+    views.lapsed.add(NODES[Math.floor(random() * NODES.length)]!);
+    world.after(10 * LEASE_MS * random() ** 2, next);
   };
   next();
 }

@@ -10,6 +10,12 @@ simulation(
 );
 
 simulation(
+  'no value older than a confirmed deletion is served while nodes lose their views',
+  { seeds: 30 },
+  (seed, schedule) => runCluster(seed, schedule, { always: 'lapses' }),
+);
+
+simulation(
   'caches on an invalidation bus serve no deleted value after heartbeats resume',
   {
     seeds: 100,
