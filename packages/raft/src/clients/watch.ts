@@ -9,8 +9,8 @@
  * follows. So failover, errors and alerts are those of `query`, and a member that cannot hold a request
  * is polled instead.
  *
- * Invariant: each step begins with a linearizable read, after the previous answer has arrived. So no
- * answer is older than the one before it, whichever members give them.
+ * Invariant: no answer is older than the one before it, whichever members give them. A step either names
+ * the log index of the previous answer, or begins with a linearizable read after that has arrived.
  *
  * Cost while nothing changes: one held request and one query every `HOLD_MS`, and no entry in the log.
  */

@@ -1,4 +1,8 @@
+import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
+import { digestOf } from '../../src/clients/watch.ts';
+import { HeldRequests } from '../../src/member/queries/held-requests.ts';
+import { WatchedQueries } from '../../src/member/queries/watched-queries.ts';
 import { collect, groupWorld } from './group-world.ts';
 
 describe.each(['the leader', 'a follower', 'a client'])('a watch on %s', (entrance) => {
@@ -71,6 +75,43 @@ it('equal watches share one run of their query', async () => {
   await settle(members.a!.propose({ y: 1 }));
   await world.runFor(500);
   expect([counts.queries, watches[49]!.seen]).toEqual([1, [0]]);
+});
+
+describe('a held request whose answer has an index', () => {
+  /** The state is its own index, and the watch has the answer of index 5. */
+  function holding() {
+    const clock = new ManualClock();
+    const held = new HeldRequests(clock, () => true);
+    const member = { applied: 3, visible: 3, reads: 0 };
+    const watches = new WatchedQueries({
+      held,
+      readIndex: async () => (member.reads += 1),
+      appliedIndex: () => member.applied,
+      isApplying: () => member.visible > member.applied,
+      runQuery: () => Uint8Array.of(member.visible),
+      isReady: () => true,
+    });
+    const next = watches.next(new Uint8Array(0), [5, ...digestOf(Uint8Array.of(5))], undefined);
+    const apply = (applied: number, visible = applied) => {
+      Object.assign(member, { applied, visible });
+      held.checkSoon();
+      return clock.run(10);
+    };
+    return { member, next, apply };
+  }
+
+  it('waits until the member is past that index, and needs no read index', async () => {
+    const { member, next, apply } = holding();
+    for (const index of [4, 5, 6, 7]) await apply(index);
+    expect(await next).toMatchObject({ index: 6, answer: Uint8Array.of(6) });
+    expect(member.reads).toBe(0);
+  });
+
+  it('gets no index with an answer from the middle of a write', async () => {
+    const { next, apply } = holding();
+    await apply(6, 8);
+    expect(await next).toMatchObject({ index: 0, answer: Uint8Array.of(8) });
+  });
 });
 
 it('watches beyond the number that can be held still get each change', async () => {
