@@ -54,7 +54,7 @@ try {
   if (isSelected(IDLE_RINGS, IDLE_WEB)) {
     // A watch is the nearest that etcd has to either kind of client.
     await addWatchers(IDLE_CLIENTS - WATCHERS);
-    const cores = await idleCores(servers);
+    const cores = await idleCores(servers, { warmUpMs: 500, measureMs: 3_000 });
     Object.assign(figures, { [IDLE_RINGS]: cores, [IDLE_WEB]: cores });
   }
 

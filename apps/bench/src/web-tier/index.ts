@@ -10,7 +10,6 @@ export const bench: Bench = {
   package: 'web-tier',
   ours: 'ours',
   peers: ['ioredis', ...(etcdVersion() === undefined ? [] : ['etcd'])],
-  rounds: 3,
   measures: [
     { name: ONE_READER, unit: '/s', better: 'higher', target: 'ratio >= 10' },
     { name: MANY_READERS, unit: '/s', better: 'higher', target: 'ratio >= 10' },

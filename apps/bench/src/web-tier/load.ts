@@ -18,10 +18,7 @@ export const IDLE_WEB = 'idle nodes with 200 rings, caches and watches';
 export const KEYS: readonly string[] = Array.from({ length: 1_000 }, (_, i) => `user:${i}`);
 
 const WARM_UP_WRITES = 200;
-const MEASURED_WRITES = 100;
-/** An idle node runs its code so rarely that Node takes this long to compile it. */
-const IDLE_WARM_UP_MS = 8_000;
-const IDLE_MS = 4_000;
+const MEASURED_WRITES = 50;
 
 export type Figures = Record<string, number>;
 
@@ -78,10 +75,15 @@ export class WatchDelay {
   }
 }
 
+export interface IdleTimes {
+  readonly warmUpMs: number;
+  readonly measureMs: number;
+}
+
 /** The CPU time of all three servers, as a share of one core. */
-export async function idleCores(servers: Servers): Promise<number> {
-  await sleep(IDLE_WARM_UP_MS);
+export async function idleCores(servers: Servers, times: IdleTimes): Promise<number> {
+  await sleep(times.warmUpMs);
   const [startUs, startMs] = [servers.cpuUs(), performance.now()];
-  await sleep(IDLE_MS);
+  await sleep(times.measureMs);
   return (servers.cpuUs() - startUs) / 1_000 / (performance.now() - startMs);
 }

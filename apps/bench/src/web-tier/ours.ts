@@ -119,12 +119,15 @@ async function idle(): Promise<Figures> {
     await sleep(3);
   }
   const clients = await Promise.all(starting);
-  const ofRings = await idleCores(servers);
+  // An idle node runs its code so rarely that Node takes seconds to compile it.
+  const ofRings = await idleCores(servers, { warmUpMs: 5_000, measureMs: 3_000 });
   if (!isSelected(IDLE_WEB)) return { [IDLE_RINGS]: ofRings };
 
   for (const [transport, ring] of clients) {
     stack.use(openCache(transport, ring));
     await watch(stack, transport, () => {});
   }
-  return { [IDLE_RINGS]: ofRings, [IDLE_WEB]: await idleCores(servers) };
+  // Each watch renews its request every ten seconds, so a shorter time would see all renewals or none.
+  const ofWeb = await idleCores(servers, { warmUpMs: 500, measureMs: 10_000 });
+  return { [IDLE_RINGS]: ofRings, [IDLE_WEB]: ofWeb };
 }
