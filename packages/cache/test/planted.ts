@@ -23,7 +23,7 @@ interface PlantedBug {
   readonly patch?: Patch;
   readonly clock?: (clock: Clock) => Clock;
   /** The fault that exposes the bug. */
-  readonly shownBy?: 'sleeps' | 'changes' | 'lapses';
+  readonly shownBy?: 'sleeps' | 'changes';
   /** Needs hundreds of seeds, so only `npm run planted` runs it. */
   readonly isRare?: true;
   /** A simpler run that replaces the full simulation. */
@@ -39,12 +39,15 @@ function sleepy(clock: Clock): Clock {
   };
 }
 
-function lateCaller(patch: Patch): Attempt {
+type Stories = typeof import('./cluster/stories.ts');
+
+function scripted(name: keyof Stories): (patch: Patch) => Attempt {
   const url = new URL('./cluster/stories.ts', import.meta.url);
-  return withPatch<typeof import('./cluster/stories.ts')>(url, patch, async (stories) => {
-    const message = await stories.lateCaller();
-    return message === undefined ? undefined : { events: 1, message };
-  });
+  return (patch) =>
+    withPatch<Stories>(url, patch, async (stories) => {
+      const message = await stories[name]();
+      return message === undefined ? undefined : { events: 1, message };
+    });
 }
 
 function broadcast(patch: Patch): Attempt {
@@ -137,8 +140,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       find: "scope.by === 'key' ? this.#ownership.lastView : undefined",
       replace: 'this.#ownership.lastView',
     },
-    shownBy: 'lapses',
-    isRare: true,
+    story: scripted('lapsedView'),
   },
   {
     name: 'an owner ignores clock drift',
@@ -157,7 +159,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       replace: 'true',
     },
     // Random runs need thousands of seeds to find this.
-    story: lateCaller,
+    story: scripted('lateCaller'),
   },
   {
     name: 'a missed message is not noticed',

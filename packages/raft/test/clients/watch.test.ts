@@ -77,34 +77,49 @@ it('equal watches share one run of their query', async () => {
   expect([counts.queries, watches[49]!.seen]).toEqual([1, [0]]);
 });
 
-describe('a held request whose answer has an index', () => {
-  /** The state is its own index, and the watch has the answer of index 5. */
-  function holding() {
+describe('a held request', () => {
+  /** The state is its own index, and the watch has the answer 5. */
+  function holding(knownIndex = 5) {
     const clock = new ManualClock();
     const held = new HeldRequests(clock, () => true);
     const member = { applied: 3, visible: 3, reads: 0 };
+    const read = Promise.withResolvers<void>();
     const watches = new WatchedQueries({
       held,
-      readIndex: async () => (member.reads += 1),
+      readIndex: () => {
+        member.reads += 1;
+        return read.promise;
+      },
       appliedIndex: () => member.applied,
       isApplying: () => member.visible > member.applied,
       runQuery: () => Uint8Array.of(member.visible),
       isReady: () => true,
     });
-    const next = watches.next(new Uint8Array(0), [5, ...digestOf(Uint8Array.of(5))], undefined);
+    const next = watches.next(
+      new Uint8Array(0),
+      [knownIndex, ...digestOf(Uint8Array.of(5))],
+      undefined,
+    );
     const apply = (applied: number, visible = applied) => {
       Object.assign(member, { applied, visible });
       held.checkSoon();
       return clock.run(10);
     };
-    return { member, next, apply };
+    return { member, next, apply, read };
   }
 
-  it('waits until the member is past that index, and needs no read index', async () => {
+  it('waits until the member is past the index of its answer, and needs no read index', async () => {
     const { member, next, apply } = holding();
     for (const index of [4, 5, 6, 7]) await apply(index);
     expect(await next).toMatchObject({ index: 6, answer: Uint8Array.of(6) });
     expect(member.reads).toBe(0);
+  });
+
+  it('waits for a read index if its answer has no index', async () => {
+    const { next, apply, read } = holding(0);
+    for (const index of [4, 5, 6]) await apply(index);
+    read.resolve();
+    expect(await next).toMatchObject({ index: 6, answer: Uint8Array.of(6) });
   });
 
   it('gets no index with an answer from the middle of a write', async () => {
