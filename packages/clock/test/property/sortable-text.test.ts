@@ -29,6 +29,18 @@ it('sortable text parses back, and sorts by timestamp and then by node', async (
   );
 });
 
+it('sortable text begins with the ISO 8601 time', async () => {
+  await fc.assert(
+    fc.property(stamps, (stamp) => {
+      const counter = stamp.logical.toString(16).toUpperCase().padStart(4, '0');
+      expect(textOf(stamp)).toBe(
+        `${new Date(stamp.wallMs).toISOString()}-${counter}-${stamp.node}`,
+      );
+    }),
+    { seed: 1, numRuns: 1_000 },
+  );
+});
+
 it('a clock accepts a parsed timestamp', () => {
   const sent = formatSortableTimestamp(new HybridLogicalClock().now(), 'berlin');
   const receiver = new HybridLogicalClock();
@@ -40,6 +52,12 @@ it.each([
   '2024-02-30T00:00:00.000Z-0000-a',
   '2024-02-10T24:00:00.000Z-0000-a',
   '2024-02-10T10:59:60.000Z-0000-a',
+  '2100-02-29T00:00:00.000Z-0000-a',
+  '2024-12-32T00:00:00.000Z-0000-a',
+  '2024-06-00T00:00:00.000Z-0000-a',
+  '2024-00-10T00:00:00.000Z-0000-a',
+  '1969-12-31T23:59:59.999Z-0000-a',
+  '2024-06-10T06:13:20.123Z-000a-a',
   '2024-13-01T00:00:00.000Z-0000-a',
   '2024-06-10T06:13:20.123Z-0007-',
   '1,5',
