@@ -18,6 +18,12 @@ export const bench: Bench = {
   measures: [
     cost('README: the owner among 3 nodes', 'CPU ns', 'ratio >= 1.4', 'consistent-hash'),
     cost('README: two replicas among 3 nodes', 'CPU ns', 'ratio >= 1.4', 'consistent-hash'),
+    cost(
+      'README: the owner of a Cyrillic key among 3 nodes',
+      'CPU ns',
+      'ratio >= 0.8',
+      'consistent-hash',
+    ),
     cost('README: a ring of 3 nodes is made', 'CPU ms'),
     cost('README: a fourth node joins', 'CPU ms'),
     cost('a. look-up, HashRing', 'CPU ns', 'ratio >= 10', 'hashring'),

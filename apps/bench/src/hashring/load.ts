@@ -17,6 +17,8 @@ const REMOVALS_PER_VIEW = 50;
 
 /** More than any of them caches, so that each look-up is a whole one; the same for all. */
 const KEYS: readonly string[] = Array.from({ length: 20_000 }, (_, i) => `user:${i}:session-data`);
+/** Two thirds of their characters take two bytes in UTF-8. */
+const CYRILLIC_KEYS: readonly string[] = KEYS.map((_, i) => `пользователь:${i}`);
 
 /** Names of servers as they stand in a list of Memcached's or of a proxy's. */
 function names(count: number): string[] {
@@ -40,15 +42,16 @@ export interface Placement<View> {
 export function lookUp<View>(
   { make, find }: Placement<View>,
   nodes: readonly string[] = names(NODES),
+  keys: readonly string[] = KEYS,
 ): Measurements[string] {
   const view = make(nodes);
   return async (durationMs) => {
     let letters = 0;
     const ms = await meanCpuMs(durationMs, () => {
-      for (const key of KEYS) letters += find(view, key).length;
+      for (const key of keys) letters += find(view, key).length;
     });
     if (letters === 0) throw new Error('no key has an owner');
-    return (ms * 1e6) / KEYS.length;
+    return (ms * 1e6) / keys.length;
   };
 }
 
@@ -79,6 +82,7 @@ export function readmeCalls<View>(placement: Placement<View>): Measurements {
         three,
       ),
     }),
+    'README: the owner of a Cyrillic key among 3 nodes': lookUp(placement, three, CYRILLIC_KEYS),
     'README: a ring of 3 nodes is made': (durationMs) => meanCpuMs(durationMs, () => make(three)),
     'README: a fourth node joins': join,
   };

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { HashRing, preferenceList } from '../../src/index.ts';
 import { murmur3 } from '../../src/internal.ts';
 
-const keys = fc.string({ unit: fc.constantFrom(...'abcdefgh:0\x7f\x80é😀', '\ud800') });
+const keys = fc.string({ unit: fc.constantFrom(...'abcdefgh:0\x7f\x80éя語😀', '\ud800') });
 
 it('a string has the position of its UTF-8 bytes', async () => {
   await fc.assert(
@@ -14,6 +14,19 @@ it('a string has the position of its UTF-8 bytes', async () => {
     }),
     { seed: 1, numRuns: 500 },
   );
+});
+
+it('every code unit is hashed as UTF-8, wherever in a word its bytes begin', () => {
+  const ring = new HashRing({ epoch: 1, nodes: ['a'], points: 1 });
+  const encoder = new TextEncoder();
+  const wrong: string[] = [];
+  for (let unit = 0; unit <= 0xffff; unit += 1) {
+    for (const before of ['', 'a', 'я', '語', 'user']) {
+      const key = `${before}${String.fromCharCode(unit)}:7`;
+      if (ring.positionOf(key) !== murmur3(encoder.encode(key))) wrong.push(key);
+    }
+  }
+  expect(wrong).toEqual([]);
 });
 
 it('a short preference list is the start of the longest one', async () => {

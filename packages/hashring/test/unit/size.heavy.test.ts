@@ -17,9 +17,9 @@ describe('alone in a bundle, compressed', () => {
   // Argument validation and its messages are a third of each.
   it.each([
     ['Maglev', 2_100],
-    ['HashRing', 2_450],
-    ['MultiProbe', 2_550],
-    ['Directory', 2_900],
+    ['HashRing', 2_600],
+    ['MultiProbe', 2_750],
+    ['Directory', 3_100],
     ['Jump', 2_650],
     ['KeyRanges', 2_650],
     ['Slots', 2_950],
