@@ -1,17 +1,18 @@
 /**
  * Compares the first example of the cache's README, which has a TTL and calls `fetch`, with
- * `lru-cache`. The other peers of the `cache` benchmark have no `fetch`.
+ * `lru-cache`, and its hits with a baseline. The other peers of the `cache` benchmark have no
+ * `fetch`.
  */
 import type { Bench, Measure } from '../bench.ts';
 
 function measure(name: string, target?: Measure['target']): Measure {
-  return { name, unit: 'CPU ns', better: 'lower', target };
+  return { name, unit: 'CPU ns', better: 'lower', target, against: 'lru-cache' };
 }
 
 export const bench: Bench = {
   package: 'cache-fetch',
   ours: 'ours',
-  peers: ['lru-cache'],
+  peers: ['lru-cache', 'floor'],
   measures: [
     measure('fetch: hit', 'ratio >= 1.2'),
     measure('get: hit', 'ratio >= 1'),
