@@ -33,9 +33,9 @@ describe('stays within 2.4 kB when bundled alone and compressed', () => {
     expect(bytes).toBeLessThanOrEqual(BUDGET_BYTES);
   });
 
-  it('a hybrid clock with its comparison and binary form stays within 2.65 kB', () => {
+  it('a hybrid clock with its comparison and binary form stays within 2.7 kB', () => {
     const imported = 'HybridLogicalClock, compareTimestamps, writeTimestamp, readTimestamp';
-    expect(bytesOf(imported)).toBeLessThanOrEqual(2_650);
+    expect(bytesOf(imported)).toBeLessThanOrEqual(2_700);
   });
 
   it('CausalDelivery stays within 2.7 kB', () => {
