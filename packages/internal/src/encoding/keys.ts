@@ -35,7 +35,9 @@ export function successor(key: Uint8Array): Uint8Array {
 export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
   const length = prefix.findLastIndex((byte) => byte !== 0xff) + 1;
   if (length === 0) return undefined;
-  const end = new Uint8Array(prefix.subarray(0, length));
+  // `subarray` would make V8 move a short array's bytes off its heap, which costs far more than the loop.
+  const end = new Uint8Array(length);
+  for (let i = 0; i < length; i += 1) end[i] = prefix[i]!;
   end[length - 1]! += 1;
   return end;
 }
