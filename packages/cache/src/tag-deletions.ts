@@ -7,7 +7,7 @@
  * Deletions are numbered, and each value has the number of the last one that preceded it. Only the
  * latest tags are kept. A value that is older than a forgotten deletion may have missed any tag's.
  */
-import { grown } from './eviction/lists.ts';
+import { grown } from '@ds/internal';
 
 const MAX_TAGS = 1_000;
 

@@ -38,7 +38,9 @@
  * window adapts by marginal gain as in ARC (Megiddo and Modha), not by hill climbing. The second
  * chance is that of CLOCK (Corbato 1968), and admission by recency that of LIRS (Jiang and Zhang).
  */
-import { grown, Lists } from './lists.ts';
+
+import { grown } from '@ds/internal';
+import { Lists } from './lists.ts';
 import { Policy, type PolicyContext } from './policy.ts';
 import { EPOCH_MASK, ShadowLru } from './shadow-lru.ts';
 

@@ -6,6 +6,7 @@
  *
  * Cost: O(1) per operation; 8 bytes per slot.
  */
+import { grown } from '@ds/internal';
 export class Lists {
   /** The length of each list. */
   readonly sizes: number[];
@@ -99,14 +100,4 @@ export class Lists {
   #grow(at: number): void {
     this.#links = grown(this.#links, Math.max(at + 2, this.#links.length * 2));
   }
-}
-
-/** Returns a copy of a typed array, extended to `length`. */
-export function grown<Column extends Uint8Array | Int32Array | Uint32Array | Float64Array>(
-  column: Column,
-  length: number,
-): Column {
-  const longer = new (column.constructor as new (length: number) => Column)(length);
-  longer.set(column);
-  return longer;
 }

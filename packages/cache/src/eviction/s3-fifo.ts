@@ -5,8 +5,10 @@
  *
  * Source: Yang and others, "FIFO Queues are All You Need for Cache Eviction", SOSP 2023.
  */
+
+import { grown } from '@ds/internal';
 import { Ghosts } from './ghosts.ts';
-import { grown, Lists } from './lists.ts';
+import { Lists } from './lists.ts';
 import { Policy, type PolicyContext } from './policy.ts';
 
 const SMALL = 0;

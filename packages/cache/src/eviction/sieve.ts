@@ -6,7 +6,9 @@
  *
  * Source: Zhang and others, "SIEVE is Simpler than LRU", NSDI 2024.
  */
-import { grown, Lists } from './lists.ts';
+
+import { grown } from '@ds/internal';
+import { Lists } from './lists.ts';
 import { Policy } from './policy.ts';
 
 export class Sieve<K> extends Policy<K> {

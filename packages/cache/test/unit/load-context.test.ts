@@ -1,4 +1,4 @@
-/** A load creates its signal and enables its async context only when they are needed. */
+/** What a loader runs with: its argument `context`, and its async context. */
 import { expect, it } from 'vitest';
 import { Cache, type LoadContext } from '../../src/index.ts';
 

@@ -37,7 +37,11 @@ export class LinkedQueue<Item> {
   }
 
   /** @param link must still be in this queue */
-  remove({ item, previous, next }: Link<Item>): Item {
+  remove(link: Link<Item>): Item {
+    const { item, previous, next } = link;
+    // A removed link that is already in V8's old generation would keep its successor alive until a
+    // full collection, and so all later links and their items.
+    link.previous = link.next = undefined;
     if (previous) previous.next = next;
     else this.#head = next;
     if (next) next.previous = previous;

@@ -19,9 +19,16 @@ export function isLate(nowMs: number, dueMs: number): boolean {
   return nowMs - dueMs > PUNCTUAL_MS;
 }
 
-/** Like `clock.setTimer`, but lets pending input be read before `expire` is called. */
-export function setReplyTimer(clock: Source, timeoutMs: number, expire: () => void): Timer {
-  const startMs = clock.monotonic?.() ?? 0;
+/**
+ * Like `clock.setTimer`, but lets pending input be read before `expire` is called.
+ * @param startMs the clock's monotonic time, if the caller has just read it
+ */
+export function setReplyTimer(
+  clock: Source,
+  timeoutMs: number,
+  expire: () => void,
+  startMs: number = clock.monotonic?.() ?? 0,
+): Timer {
   let timer = clock.setTimer(timeoutMs, () => {
     if (isLate(clock.monotonic?.() ?? 0, startMs + timeoutMs)) timer = clock.setTimer(0, expire);
     else expire();

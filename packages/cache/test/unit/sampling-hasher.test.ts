@@ -1,7 +1,8 @@
+import { KeyIndex } from '@ds/internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Cache } from '../../src/index.ts';
-import { KeyIndex } from '../../src/key-index.ts';
+import { SamplingHasher } from '../../src/sampling-hasher.ts';
 
 const OBJECTS = [{}, [], () => 1, Symbol('s')];
 const key = fc.oneof(
@@ -17,7 +18,10 @@ describe('the slot of a key', () => {
     const keys = fc.oneof({ weight: 500, arbitrary: key }, { weight: 1, arbitrary: other });
     await fc.assert(
       fc.property(fc.array(keys, { minLength: 1, maxLength: 400 }), (sequence) => {
-        const [index, map] = [new KeyIndex<unknown>(), new Map<unknown, number>()];
+        const [index, map] = [
+          new KeyIndex<unknown>(new SamplingHasher()),
+          new Map<unknown, number>(),
+        ];
         const free: number[] = [];
         for (const each of sequence) {
           const slot = index.findAgain(each);
@@ -42,18 +46,15 @@ describe('the slot of a key', () => {
   });
 
   it.each(['user:', 'tenant:main:user:'])('has its own hash, if an id after %s grows', (prefix) => {
-    const index = new KeyIndex<string>();
+    const hasher = new SamplingHasher<string>();
+    const index = new KeyIndex(hasher);
     const keys = Array.from({ length: 5_000 }, (_, id) => `${prefix}${id}`);
     for (const [slot, each] of keys.entries()) {
       index.find(each);
       index.add(each, slot);
     }
 
-    const hashes = keys.map((each, slot) => {
-      index.remove(slot);
-      index.find(each);
-      return index.hashOf(each);
-    });
+    const hashes = keys.map((each) => hasher.hashOf(each));
     expect(new Set(hashes).size).toBeGreaterThan(4_990);
   });
 
