@@ -1,5 +1,5 @@
 /** Keys that are denied until a given time, regardless of their limit. */
-import { grown } from './algorithms/algorithm.ts';
+import { grown } from '@ds/internal';
 import { NO_SLOT, Slots, type Usage } from './key-table.ts';
 import type { Decision } from './limiter.ts';
 

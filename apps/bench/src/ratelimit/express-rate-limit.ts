@@ -32,7 +32,7 @@ await run(
     configuration: 'its middleware in Express, and otherwise its MemoryStore alone, always awaited',
   },
   {
-    'README: a decision, of 100 a minute': readmeDecisions(() => {
+    ...readmeDecisions(() => {
       const fresh = make(WINDOW_MS);
       return (key) => fresh.increment(key);
     }),

@@ -12,6 +12,7 @@ export const bench: Bench = {
   peers: ['rate-limiter-flexible', 'express-rate-limit'],
   measures: [
     { name: 'README: a decision, of 100 a minute', unit: 'CPU ns', better: 'lower' },
+    { name: 'README: a decision whose key is built for the call', unit: 'CPU ns', better: 'lower' },
     {
       name: 'Express: added to a request, draft-8 headers',
       unit: 'CPU µs',

@@ -45,15 +45,29 @@ export function awaited(decide: (key: string) => unknown): Measurements[string] 
  * CPU nanoseconds per decision under the README's limit of 100 a minute. Each key makes 50 requests
  * of a new limiter, so all are allowed. Only a promise is awaited.
  */
-export function readmeDecisions(make: () => (key: string) => unknown): Measurements[string] {
+export function readmeDecisions(make: () => (key: string) => unknown): Measurements {
+  return {
+    'README: a decision, of 100 a minute': underReadmeLimit(make, (user) => KEYS[user]!),
+    // A request's key is a new string. In a reused one, V8 has already stored the hash for a `Map`.
+    'README: a decision whose key is built for the call': underReadmeLimit(
+      make,
+      (user) => `user:${user}`,
+    ),
+  };
+}
+
+function underReadmeLimit(
+  make: () => (key: string) => unknown,
+  keyOf: (user: number) => string,
+): Measurements[string] {
   const REQUESTS = 50;
   return async (durationMs) => {
     let allowed = 0;
     const ms = await meanCpuMs(durationMs, async () => {
       const decide = make();
       for (let request = 0; request < REQUESTS; request += 1) {
-        for (const key of KEYS) {
-          const answer = decide(key);
+        for (let user = 0; user < KEYS.length; user += 1) {
+          const answer = decide(keyOf(user));
           if (answer instanceof Promise ? await answer : answer) allowed += 1;
         }
       }

@@ -42,7 +42,7 @@ await run(
     configuration: 'defaults: a token bucket',
   },
   {
-    'README: a decision, of 100 a minute': readmeDecisions(() => {
+    ...readmeDecisions(() => {
       const fresh = new RateLimiter(README_POLICY);
       return (key) => fresh.decide(key).allowed;
     }),

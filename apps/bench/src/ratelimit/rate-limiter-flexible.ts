@@ -39,7 +39,7 @@ await run(
     configuration: 'RateLimiterMemory, always awaited, and RateLimiterRedis',
   },
   {
-    'README: a decision, of 100 a minute': readmeDecisions(() => {
+    ...readmeDecisions(() => {
       const fresh = new RateLimiterMemory({ points: 100, duration: 60 });
       return (key) => fresh.consume(key);
     }),

@@ -22,10 +22,3 @@ export interface Algorithm {
   /** Given by an algorithm whose usage can return to 0 within milliseconds; see key-table.ts. */
   isRecent?(slot: number, now: number): boolean;
 }
-
-/** Returns a copy of `column`, extended to `slots`. */
-export function grown(column: Float64Array, slots: number): Float64Array<ArrayBuffer> {
-  const longer = new Float64Array(slots);
-  longer.set(column);
-  return longer;
-}
