@@ -11,6 +11,7 @@
  */
 import { Fragment, Mark, type Node, Slice } from 'prosemirror-model';
 import type { Transaction } from 'prosemirror-state';
+import { isSameNode, sharedEnds } from './shared-nodes.ts';
 
 /** Bounds the table of the quadratic algorithm that aligns two lists. */
 const MAX_ALIGNED_CELLS = 250_000;
@@ -24,7 +25,7 @@ export function stepTo(change: Transaction, target: Node): boolean {
   // If one step alone would violate the schema, ProseMirror silently adjusts it, and the steps miss the
   // target. Replacing everything is then the fallback.
   return (
-    change.doc.eq(target) ||
+    isSameNode(change.doc, target) ||
     change.replaceWith(0, change.doc.content.size, target.content).doc.eq(target)
   );
 }
@@ -39,21 +40,9 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
   const before = old.children;
   const after = now.children;
   // Skip the identical ends first: after a keystroke, only one child remains.
-  const most = Math.min(before.length, after.length);
-  let head = 0;
-  let tail = 0;
-  let offset = start;
-  for (; head < most && before[head] === after[head]; head += 1) {
-    offset += (before[head] as Node).nodeSize;
-  }
-  while (
-    tail < most - head &&
-    before[before.length - 1 - tail] === after[after.length - 1 - tail]
-  ) {
-    tail += 1;
-  }
-
-  const isOneChild = before.length === after.length && head + tail === most - 1;
+  const { head, tail } = sharedEnds(before, after);
+  const offset = start + sizeOf(before, head);
+  const isOneChild = before.length === after.length && head + tail === before.length - 1;
   if (isOneChild && before[head]?.type === after[head]?.type) {
     stepBlock(change, before[head] as Node, after[head] as Node, offset);
     return;
@@ -64,10 +53,7 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
   for (const gap of gapsBetween(oldMiddle, newMiddle, (a, b) => a.eq(b)).reverse()) {
     const removed = oldMiddle.slice(gap.from, gap.to);
     const added = newMiddle.slice(gap.start, gap.end);
-    let position = offset;
-    for (let index = 0; index < gap.from; index += 1) {
-      position += (oldMiddle[index] as Node).nodeSize;
-    }
+    let position = offset + sizeOf(oldMiddle, gap.from);
     if (
       removed.length !== added.length ||
       !removed.every((node, nth) => isEditable(node, added[nth] as Node))
@@ -85,6 +71,13 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
       stepBlock(change, oldNode, added[nth] as Node, position);
     }
   }
+}
+
+/** Returns the number of positions that the first `count` nodes take. */
+function sizeOf(nodes: readonly Node[], count: number): number {
+  let size = 0;
+  for (let index = 0; index < count; index += 1) size += (nodes[index] as Node).nodeSize;
+  return size;
 }
 
 /** Edits the block at `position` in place. */

@@ -11,6 +11,7 @@
 import { type Attrs, Fragment, type Mark, type Node } from 'prosemirror-model';
 import { MAX_DEPTH } from '../../encoding/plain.ts';
 import { attributesFor } from './inline-content.ts';
+import { sharedEnds } from './shared-nodes.ts';
 
 /**
  * Converts the attributes of a node, its marks and its descendants.
@@ -33,10 +34,11 @@ export function storableNode(node: Node, stored?: Node): Node {
 
 function storableChildren(children: readonly Node[], before: readonly Node[]): readonly Node[] {
   const growth = children.length - before.length;
+  const { head, tail } = sharedEnds(children, before);
   let copy: Node[] | undefined;
-  for (let index = 0; index < children.length; index += 1) {
+  for (let index = head; index < children.length - tail; index += 1) {
     const child = children[index] as Node;
-    // A child before the edit has its old index, and one after it has shifted by `growth`.
+    // A child between two edits may have kept its index, or have shifted by `growth`.
     if (child === before[index] || child === before.at(index - growth)) continue;
     const converted = storableNode(child, before[index]);
     if (converted !== child) (copy ??= [...children])[index] = converted;
