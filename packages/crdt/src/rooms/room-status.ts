@@ -29,7 +29,7 @@ export interface RoomStatus<P extends Presence = Presence> {
 /** Why a client cannot sync. docs/errors.md explains each reason. */
 export interface RoomProblem {
   /** The cause, for the program to match on. */
-  readonly reason: RefusalReason | 'replica-taken';
+  readonly reason: RefusalReason | 'replica-taken' | 'corrupt-save';
   /** A description to show to the user. */
   readonly message: string;
 }
@@ -44,6 +44,7 @@ const MESSAGES: { readonly [reason in RoomProblem['reason']]: string } = {
   'too-much': 'this connection is sending too much data: retrying',
   unavailable: 'the server cannot load or store this document: retrying',
   'replica-taken': 'another writer uses this replica id: reopen the document',
+  'corrupt-save': 'the document came from a corrupt save: reopen the document',
 };
 
 const TOO_MANY_ROOMS = 'too many rooms are open on this connection: leave one to open this one';

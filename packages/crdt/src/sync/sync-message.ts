@@ -38,7 +38,8 @@ export function decodeSyncMessage(plain: unknown): SyncMessage {
 
 /**
  * Returns a handler for rejected messages that reports the first one that could not be
- * decoded. Without it, a peer with another encoding would silently never converge.
+ * decoded. Without it, a peer with another encoding would silently never converge, and neither would a
+ * document that a corrupt save has closed.
  */
 export function undecodableWarning(
   onProblem?: (problem: string) => void,
@@ -46,11 +47,11 @@ export function undecodableWarning(
   const report = problemReporter('@ds/crdt', onProblem);
   let hasWarned = false;
   return (from, { code, message }) => {
-    if (hasWarned || (code !== 'CRDT_MALFORMED' && code !== 'CRDT_FORMAT')) return;
+    const isClosed = code === 'CRDT_CLOSED';
+    if (hasWarned || !(isClosed || code === 'CRDT_MALFORMED' || code === 'CRDT_FORMAT')) return;
     hasWarned = true;
-    report(
-      `cannot decode a message from ${JSON.stringify(from)} (${message}): ` +
-        'check that both run compatible versions',
-    );
+    const remedy = isClosed ? 'open the document again' : 'check that both run compatible versions';
+    const action = isClosed ? 'sync with' : 'decode a message from';
+    report(`cannot ${action} ${JSON.stringify(from)} (${message}): ${remedy}`);
   };
 }

@@ -5,7 +5,7 @@ import { decodeImage, encodeImage } from '../../src/browser/stored-image.ts';
 import { openDocument } from '../../src/browser.ts';
 import { partsOf } from '../../src/document/api/document.ts';
 import { Document, text } from '../../src/document.ts';
-import { withBrokenHistory } from '../save/broken-history.ts';
+import { withBrokenHistory, withUnreadablePages } from '../save/broken-history.ts';
 import { SharedStorage } from './shared-storage.ts';
 
 const schema = { title: '', note: text() };
@@ -110,6 +110,62 @@ it('an image that closes the document is dropped, so that the next open works', 
   tab.leaving();
   expect((await open()).kept.document.value.note).toBe('in the log');
 });
+
+it.each(['stays', 'unloads'])(
+  'an edit is kept if the document closes before it is stored, and the page %s',
+  async (page) => {
+    const { saved, history } = withUnreadablePages();
+    const { storage, open } = openBrowser();
+    await storage.tab().exchange(0, () => ({ update: history, isWhole: false }));
+    storage.image = encodeImage({ last: 1, entries: 1, saved });
+    const { kept, tab } = await open();
+
+    // The checksum in this edit's update needs a page of the image.
+    kept.document.change(({ note }) => note.set('accepted'));
+    if (page === 'unloads') {
+      tab.leaving();
+      tab.end();
+    } else {
+      await kept.settled();
+      expect(kept.status).toMatchObject({ isPersisted: true, problem: { reason: 'corrupt-save' } });
+    }
+    await undefined;
+    expect((await open()).kept.document.value).toEqual({ title: 'broken', note: 'accepted' });
+  },
+);
+
+it('an open replays the log if its later updates reach a corrupt part of the image', async () => {
+  const { saved, history, undo } = withUnreadablePages();
+  const { storage, open } = openBrowser();
+  for (const update of [history, undo]) {
+    await storage.tab().exchange(0, () => ({ update, isWhole: false }));
+  }
+  storage.image = encodeImage({ last: 1, entries: 1, saved });
+  const { kept } = await open();
+  expect([kept.document.value.title, kept.document.version().get(1)]).toEqual(['broken', 21]);
+  expect(kept.status.problem).toBeUndefined();
+});
+
+it.each(['stays', 'unloads'])(
+  "an edit of a server's corrupt save waits for the history, if the page %s",
+  async (page) => {
+    const { saved, history } = withUnreadablePages();
+    const { open } = openBrowser();
+    const { kept, tab } = await open();
+    partsOf(kept.document).applySave(saved);
+    kept.document.change(({ note }) => note.set('accepted'));
+    if (page === 'unloads') {
+      tab.leaving();
+      tab.end();
+    } else await kept.close();
+
+    // One visit is offline.
+    await (await open()).kept.close();
+    const { document } = (await open()).kept;
+    document.apply(history);
+    expect(document.value).toEqual({ title: 'broken', note: 'accepted' });
+  },
+);
 
 it("the history in a server's save reaches the log, one page for each transaction", async () => {
   const author = new Document({ replica: 1, schema });

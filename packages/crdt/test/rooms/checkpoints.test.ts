@@ -178,6 +178,20 @@ it('a client that edits before the checkpoint arrives keeps that edit, and can u
   expect(client.document.value.note).toBe(note);
 });
 
+it('a client whose document closes still sends its edits, and reports the problem', async () => {
+  const world = openWorld('store');
+  await world.fill();
+  const { document, room } = world.join();
+  await world.clock.run(200);
+  for (const page of partsOf(document).commits.stored?.packed ?? []) page.fill(0xff);
+
+  document.change((draft) => void (draft.title = 'accepted'));
+  await world.clock.run(200);
+  expect(() => document.value).toThrow('corrupt save');
+  expect(room.status).toMatchObject({ isSaved: true, problem: { reason: 'corrupt-save' } });
+  expect(world.rooms.value('a', schema).title).toBe('accepted');
+});
+
 it('anti-entropy makes up for a lost checkpoint', async () => {
   const world = openWorld('store');
   const author = await world.fill();

@@ -1,6 +1,8 @@
 /** Changes bytes of a save's image, repairs its checksum, and uses the result in every way. */
+import { eachCommit } from '../../src/document/changes/update.ts';
 import { readArchive, writeArchive } from '../../src/document/history/serialize.ts';
 import { CrdtError, pruning } from '../../src/document.ts';
+import { exceeds, totalOf, type VersionVector } from '../../src/sync/version-vector.ts';
 import { type Doc, open } from '../document/schema.ts';
 import { type Below, belowOf, editAtRandom } from './random-edits.ts';
 import { runHistory } from './reloads.ts';
@@ -48,6 +50,8 @@ function use(saved: Uint8Array, later: readonly Uint8Array[], below: Below): Out
   const document = attempt(() => open(9, saved, { pruning }));
   if (document === undefined) return 'rejected';
 
+  const loaded = document.version();
+  let accepted = loaded;
   const call = (act: () => unknown): void =>
     attempt(() => {
       try {
@@ -55,6 +59,8 @@ function use(saved: Uint8Array, later: readonly Uint8Array[], below: Below): Out
       } catch (error) {
         isClosed ||= (error as CrdtError).code === 'CRDT_CLOSED';
         throw error;
+      } finally {
+        if (!isClosed) accepted = document.version();
       }
       if (isClosed) throw new Error('a closed document has answered');
     });
@@ -71,9 +77,22 @@ function use(saved: Uint8Array, later: readonly Uint8Array[], below: Below): Out
   // What it passes on may be wrong, but must not make another replica fail without a code either.
   let passedOn: Uint8Array[] = [];
   call(() => (passedOn = [document.updateSince(), document.save()]));
-  if (isClosed) return 'closed';
+  if (isClosed) {
+    checkLaterCommits(document, loaded, accepted);
+    return 'closed';
+  }
   attempt(() => passedOn[0] && open(8, undefined, { pruning }).apply(passedOn[0]));
   attempt(() => passedOn[1] && open(8, passedOn[1], { pruning }).value);
   call(() => document.prune(new Map()));
   return 'working';
+}
+
+/** A closed document must give out every commit that it has accepted since the load, and only whole ones. */
+function checkLaterCommits(document: Doc, loaded: VersionVector, accepted: VersionVector): void {
+  const given = new Map(loaded);
+  const update = document.updateSince(new Map(), undefined, totalOf(loaded));
+  eachCommit(update, ({ replica }, _, end) => void given.set(replica, end));
+  if (exceeds(accepted, given) || exceeds(document.version(), given)) {
+    throw new Error('a closed document has lost a commit');
+  }
 }

@@ -4,7 +4,7 @@ import { partsOf } from '../../src/document/api/document.ts';
 import { readArchive, writeArchive } from '../../src/document/history/serialize.ts';
 import { Document, pruning } from '../../src/document.ts';
 import { type Doc, open } from '../document/schema.ts';
-import { withBrokenHistory } from './broken-history.ts';
+import { withBrokenHistory, withUnreadablePages } from './broken-history.ts';
 
 function packedPagesOf(document: Doc): number {
   let pages = 0;
@@ -90,7 +90,7 @@ it('a save with any changed bit, or cut at any byte, is rejected by the load', (
   }
 });
 
-it('a check that fails after the load closes the document for every call', () => {
+it('a check that fails after the load closes the document for reads and edits', () => {
   const document = open(2, withBrokenHistory());
   expect(document.value.title).toBe('broken');
   const calls = [
@@ -110,5 +110,31 @@ it('a check that fails after the load closes the document for every call', () =>
     expect(call).toThrow(
       expect.objectContaining({ code: 'CRDT_CLOSED', cause: coded('CRDT_MALFORMED') }),
     );
+  }
+});
+
+it('a closed document gives out its earlier edits, and nothing of the call that has closed it', () => {
+  const { saved, history, undo } = withUnreadablePages();
+  const closers: ((document: Doc) => unknown)[] = [
+    (document) => document.apply(undo),
+    (document) =>
+      document.change((draft) => {
+        draft.title = 'half done';
+        // The callback hides the error, which must not make the change succeed.
+        expect(() => partsOf(document).commits.bodyOf(0)).toThrow(coded('CRDT_CLOSED'));
+      }),
+  ];
+  for (const close of closers) {
+    const document = open(2, saved);
+    document.change(({ note }) => note.set('accepted'));
+    const version = document.version();
+    expect(() => close(document)).toThrow(coded('CRDT_CLOSED'));
+    expect(document.version()).toEqual(version);
+
+    const fresh = open(3);
+    fresh.apply(history);
+    fresh.apply(document.updateSince(fresh.version()));
+    expect(fresh.version()).toEqual(version);
+    expect(fresh.value).toMatchObject({ title: 'broken', note: 'accepted' });
   }
 });

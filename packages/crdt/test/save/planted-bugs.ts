@@ -93,4 +93,14 @@ export const saveBugs: readonly PlantedBug[] = [
     },
     (module, seed) => [...module.forgeSaves(seed, 20)],
   ),
+  bugOf<typeof import('./forged-saves.ts')>(
+    'a closed document keeps the events of the call that has failed',
+    'forged-saves.ts',
+    {
+      file: `${SOURCE}/document/api/document.ts`,
+      find: 'commits.truncate(length, start);',
+      replace: ';',
+    },
+    (module, seed) => [...module.forgeSaves(seed, 60)],
+  ),
 ];

@@ -140,7 +140,7 @@ export class StoredRuns implements LazyRuns {
     if (own === undefined || nth < 0) return BEGINNING;
 
     const { page, starts, sequences } = own.shares[nth] as Share;
-    if (starts.length === 0) this.#decodeOrClose(page);
+    if (this.#pages[page]) this.#decodeOrClose(page);
     const run = sequences.lastAtMost(sequence);
     return starts.at(run) + sequence - sequences.at(run);
   }
@@ -152,6 +152,8 @@ export class StoredRuns implements LazyRuns {
 
   #decodePage(page: number): void {
     const { shares, from, to } = this.#pages[page] as Page;
+    // An attempt that has failed has left the page's columns half written.
+    checkSave(shares.every((share) => share.starts.length === 0));
     const { starts, replicas, sequences, parents, parentEnds } = this.#columns;
     const { heights, baseEvents } = this.#commits;
     const rows = new IntegerReader(this.#bytes.slice(from, to));
