@@ -22,7 +22,7 @@ export const bench: Bench = {
     ...['load', 'openDocument', 'server'].map((path) => row(`${path}, paper`, 'ms', 4)),
     ...JOINED.map((name) => row(`join, ${name}`, 'ms', 2)),
     { name: 'join, memo', unit: 'ms', better: 'lower' },
-    ...JOINED.map((name) => row(`bytes, ${name}`, 'kB', 1)),
+    ...[...JOINED, 'memo'].map((name) => row(`bytes, ${name}`, 'kB', 1)),
     row('Chromium, paper', 'ms', 2),
     row('Chromium, story', 'ms', 1.3),
   ],

@@ -16,7 +16,7 @@ import { Commits } from '../document/history/commits.ts';
 import type { Cooperative } from '../document/history/cooperative-scheduling.ts';
 import type { Operation } from '../document/history/operation.ts';
 import type { ReplicaState } from '../document/snapshots/base-snapshot.ts';
-import { type Measures, openImage, writeImage } from '../document/snapshots/image.ts';
+import { FOR_NETWORK, type Measures, openImage, writeImage } from '../document/snapshots/image.ts';
 import { pruning, split } from '../document/snapshots/prune.ts';
 import { readSnapshot } from '../document/snapshots/read-snapshot.ts';
 import type { Placement } from '../document/state/contents.ts';
@@ -64,7 +64,7 @@ export function* buildCheckpoint(
     for (const operation of decoded.splice(0)) yield* state.applyInSteps(operation);
   }
 
-  const image = yield* writeImage({ commits, state }, { weight, operations });
+  const image = yield* writeImage({ commits, state }, FOR_NETWORK, { weight, operations });
   return { image, version, events, weight, operations };
 }
 

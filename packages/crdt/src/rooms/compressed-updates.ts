@@ -6,7 +6,7 @@
  *     rest         the remainder of the update, as it is
  *
  * The marker is part of the bytes, so an application's own transport needs no new message or field to
- * carry it. Only clients that ask for it in their `join` get this form.
+ * carry it.
  *
  * Cost: clients that join together are sent the same history, or a slightly longer one if somebody is
  * typing. It is compressed for the first of them, and the others cost a comparison.
@@ -20,6 +20,8 @@ import { readColumn, writeColumn } from '../text/sections.ts';
 const COMPRESSED = 2;
 /** Fewer bytes are not worth the server's time. */
 export const MIN_COMPRESSED_BYTES: number = 2 ** 14;
+/** A join is rare, so it is worth more time. In fewer bytes, the table of codes takes up the gain. */
+export const MIN_COMPRESSED_JOIN_BYTES: number = 2 ** 9;
 /** The replicator sends a larger update in parts, which are not compressed. */
 const MAX_UPDATE_BYTES = 2 ** 19;
 const MAX_CACHED_BYTES = 2 ** 24;
@@ -83,7 +85,8 @@ export function decompressUpdate(bytes: Uint8Array): Uint8Array {
 
 /** Whether `update` begins with `start`, and has too few further bytes to compress them. */
 function isMostOf(start: Uint8Array, update: Uint8Array): boolean {
-  const isRestSmall = update.length - start.length < MIN_COMPRESSED_BYTES;
+  const isRestSmall =
+    update.length - start.length < Math.min(MIN_COMPRESSED_BYTES, start.length / 8);
   return isRestSmall && equalBytes(start, update.subarray(0, start.length));
 }
 

@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { afterEach, expect, it, vi } from 'vitest';
 import { Commits } from '../../src/document/history/commits.ts';
-import { UNCOMPRESSED } from '../../src/document/history/packed-bytes.ts';
+import { NEVER } from '../../src/document/history/packed-bytes.ts';
 import { MoveResolver } from '../../src/document/state/move-resolution.ts';
 import { Document, list, tree } from '../../src/document.ts';
 import { openServerDocument, renewCheckpoint, saveOf } from '../../src/rooms/server-document.ts';
@@ -41,7 +41,7 @@ function countCalls<Owner extends object>(
   } finally {
     owner[method] = original as Owner[keyof Owner];
   }
-  const loaded = Document.load(saveOf(server, UNCOMPRESSED), { replica: 9, schema });
+  const loaded = Document.load(saveOf(server, NEVER), { replica: 9, schema });
   expect(loaded.value).toEqual(replayed.value);
   return { all: calls, most };
 }

@@ -1,6 +1,9 @@
 /** Changes bytes of a save's image, repairs its checksum, and uses the result in every way. */
+import { partsOf } from '../../src/document/api/document.ts';
 import { eachCommit } from '../../src/document/changes/update.ts';
+import { runToCompletion } from '../../src/document/history/cooperative-scheduling.ts';
 import { readArchive, writeArchive } from '../../src/document/history/serialize.ts';
+import { FOR_CACHE } from '../../src/document/snapshots/image.ts';
 import { CrdtError, pruning } from '../../src/document.ts';
 import { exceeds, totalOf, type VersionVector } from '../../src/sync/version-vector.ts';
 import { type Doc, open } from '../document/schema.ts';
@@ -14,7 +17,10 @@ export function* forgeSaves(seed: number, attempts: number): Generator<Outcome> 
   const { documents } = runHistory(seed, undefined, false);
   const [author, saver] = documents as [Doc, Doc];
   saver.apply(author.updateSince(saver.version()));
-  const image = readArchive(saver.save()).image as Uint8Array;
+  // Most changes to compressed bytes are rejected early, so most images are not compressed.
+  const saved =
+    seed % 8 === 6 ? saver.save() : runToCompletion(partsOf(saver).saveInSteps(FOR_CACHE));
+  const image = readArchive(saved).image as Uint8Array;
 
   // These updates undo and edit what the save has.
   const below = belowOf(seed, 'forgeries');

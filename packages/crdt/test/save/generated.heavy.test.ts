@@ -2,7 +2,7 @@
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
 import { runToCompletion } from '../../src/document/history/cooperative-scheduling.ts';
-import { UNCOMPRESSED } from '../../src/document/history/packed-bytes.ts';
+import { NEVER } from '../../src/document/history/packed-bytes.ts';
 import { counter, Document, list, map, richText, set } from '../../src/document.ts';
 import { openServerDocument, renewCheckpoint, saveOf } from '../../src/rooms/server-document.ts';
 import { Stranger } from '../document/adversarial-commits.ts';
@@ -64,7 +64,7 @@ it('no valid commit of a malicious writer spoils a save or a checkpoint', () => 
 
       loaded = Document.load(loaded.save(), options);
       runToCompletion(renewCheckpoint(server));
-      const checkpoint = saveOf(server, UNCOMPRESSED);
+      const checkpoint = saveOf(server, NEVER);
       server = openServerDocument(checkpoint);
       expect(Document.load(checkpoint, options).value, `seed ${seed}`).toEqual(replayed.value);
     }

@@ -1,7 +1,11 @@
 /** What a load decodes, and what it does with a damaged save. */
 import { describe, expect, it } from 'vitest';
 import { partsOf } from '../../src/document/api/document.ts';
-import { readArchive, writeArchive } from '../../src/document/history/serialize.ts';
+import {
+  readArchive,
+  writeArchive,
+  writeUpdateArchive,
+} from '../../src/document/history/serialize.ts';
 import { Document, pruning } from '../../src/document.ts';
 import { type Doc, open } from '../document/schema.ts';
 import { withBrokenHistory, withUnreadablePages } from './broken-history.ts';
@@ -58,6 +62,16 @@ it('a save keeps a lone surrogate and a leading byte order mark', () => {
     document.change((draft) => draft.note.set(note));
     expect(open(2, document.save()).value.note).toBe(note);
   }
+});
+
+it('a save of many small items takes less than four times as much as its compressed history', () => {
+  const document = open(1);
+  for (let nth = 0; nth < 2_000; nth += 1) {
+    document.change(({ todos }) => todos.push({ title: `Row ${nth}`, note: `Cell ${nth}` }));
+  }
+  const saved = document.save();
+  expect(saved.length).toBeLessThan(4 * writeUpdateArchive(document.updateSince()).length);
+  expect(open(2, saved).value).toEqual(document.value);
 });
 
 it('a pruned save needs the option `pruning`, and opens from its image', () => {

@@ -4,7 +4,7 @@
  */
 import { deepStrictEqual } from 'node:assert';
 import { runToCompletion } from '../../src/document/history/cooperative-scheduling.ts';
-import { UNCOMPRESSED } from '../../src/document/history/packed-bytes.ts';
+import { NEVER } from '../../src/document/history/packed-bytes.ts';
 import { Document, lww, max, pruning, text } from '../../src/document.ts';
 import { openServerDocument, renewCheckpoint, saveOf } from '../../src/rooms/server-document.ts';
 import { type Doc, open } from '../document/schema.ts';
@@ -37,11 +37,11 @@ const loadFromServer: Restart = (document, options) => {
   first.apply(document.updateSince(new Map(), 1 + (history.length >> 1)));
   runToCompletion(renewCheckpoint(first));
 
-  const second = openServerDocument(saveOf(first, UNCOMPRESSED));
+  const second = openServerDocument(saveOf(first, NEVER));
   second.apply(document.updateSince(second.version(), 1 + (history.length >> 2)));
   runToCompletion(renewCheckpoint(second));
   second.apply(document.updateSince(second.version()));
-  return open(document.replica, saveOf(second, UNCOMPRESSED), options);
+  return open(document.replica, saveOf(second, NEVER), options);
 };
 
 export interface History {

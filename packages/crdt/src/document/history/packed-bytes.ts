@@ -11,10 +11,14 @@ import { writeColumn } from '../../text/sections.ts';
 import type { Cooperative } from './cooperative-scheduling.ts';
 
 /** No compressed piece is larger, so a few forged bytes cannot make a reader allocate much. */
-export const LARGE_PIECE: number = 2 ** 16;
+const LARGE_PIECE: number = 2 ** 16;
 /** For a part of which the first edit reads a little. */
 export const SMALL_PIECE: number = 2 ** 11;
-export const UNCOMPRESSED = 0;
+
+/** The factor by which compression must shrink a piece. Otherwise the piece is stored as it is. */
+export type MinGain = number;
+export const ALWAYS: MinGain = 1;
+export const NEVER: MinGain = Infinity;
 
 export class PackedBytes {
   /** The offset of each piece, and at last the total length. */
@@ -54,14 +58,14 @@ export class PackedBytes {
   }
 }
 
-/** @param pieceBytes {@link LARGE_PIECE}, {@link SMALL_PIECE} or {@link UNCOMPRESSED} */
 export function* writePacked(
   writer: ByteWriter,
   bytes: Uint8Array,
-  pieceBytes: number,
+  minGain: MinGain = ALWAYS,
+  pieceBytes: number = LARGE_PIECE,
 ): Cooperative<void> {
   const { length } = bytes;
-  if (pieceBytes === UNCOMPRESSED) {
+  if (minGain === NEVER) {
     for (const integer of [1, length, length]) writer.integer(integer);
     writer.bytes(bytes);
     return;
@@ -69,7 +73,7 @@ export function* writePacked(
 
   writer.integer(Math.ceil(length / pieceBytes));
   for (let at = 0; at < length; at += pieceBytes) {
-    writeColumn(writer, bytes.subarray(at, at + pieceBytes));
+    writeColumn(writer, bytes.subarray(at, at + pieceBytes), undefined, minGain);
     yield;
   }
 }

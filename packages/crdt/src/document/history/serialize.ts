@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
 import { CrdtError, malformed } from '../../errors.ts';
 import { readColumn, readSection, writeColumn, writeSection } from '../../text/sections.ts';
 import { runToCompletion } from './cooperative-scheduling.ts';
-import { PackedBytes, UNCOMPRESSED, writePacked } from './packed-bytes.ts';
+import { type MinGain, NEVER, PackedBytes, writePacked } from './packed-bytes.ts';
 
 const MAGIC = [0x44, 0x53, 0x44, 0x43];
 const UPDATE_FORMAT = 1;
@@ -29,14 +29,14 @@ export function checksumOf(bytes: Uint8Array): number {
   return xxh32(bytes, 0, bytes.length, 0);
 }
 
-/** @param pieceBytes how to compress the tail (packed-bytes.ts) */
+/** @param minGain when to compress the tail (packed-bytes.ts) */
 export function writeArchive(
   image: Uint8Array,
   tail: Uint8Array = NO_TAIL,
-  pieceBytes: number = UNCOMPRESSED,
+  minGain: MinGain = NEVER,
 ): Uint8Array {
   const packed = new ByteWriter();
-  runToCompletion(writePacked(packed, tail, pieceBytes));
+  runToCompletion(writePacked(packed, tail, minGain));
   const writer = headOf(IMAGE_FORMAT, image.length + packed.length);
   writeSection(writer, image, checksumOf);
   writeSection(writer, packed.view(), checksumOf);

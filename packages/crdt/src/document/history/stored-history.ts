@@ -15,7 +15,7 @@ import {
 import { checkSave, malformed } from '../../errors.ts';
 import { Commits } from './commits.ts';
 import type { Cooperative } from './cooperative-scheduling.ts';
-import { LARGE_PIECE, PackedBytes, writePacked } from './packed-bytes.ts';
+import { type MinGain, PackedBytes, writePacked } from './packed-bytes.ts';
 import { StoredLog, writeLog } from './stored-log.ts';
 import { StoredRuns, writeRuns } from './stored-runs.ts';
 
@@ -28,14 +28,14 @@ export const UTF_8: { decode(bytes: Uint8Array): string } = /* @__PURE__ */ new 
 
 /**
  * @param commits a history that starts at its base snapshot, and so has not pruned since it was opened
- * @param pieceBytes how to compress the graph (packed-bytes.ts)
+ * @param minGain when to compress the graph
  */
 export function* writeHistory(
   writer: ByteWriter,
   commits: Commits,
-  pieceBytes: number,
+  minGain: MinGain,
 ): Cooperative<void> {
-  yield* writePacked(writer, commits.base?.bytes ?? new Uint8Array(0), LARGE_PIECE);
+  yield* writePacked(writer, commits.base?.bytes ?? new Uint8Array(0));
 
   // Most authors use the same fields, so each key is written once.
   const keys = new Map<string, number>();
@@ -52,7 +52,7 @@ export function* writeHistory(
   writeJson(writer, [...keys.keys()]);
   writeBytes(writer, encodeIntegers(authors));
 
-  yield* writeRuns(writer, commits, pieceBytes);
+  yield* writeRuns(writer, commits, minGain);
   yield* writeLog(writer, commits);
 }
 
@@ -64,7 +64,7 @@ export function readHistory(reader: ByteReader, openBase: (base: Uint8Array) => 
   const base = new PackedBytes(reader).slice();
   const commits = base.length > 0 ? openBase(base) : new Commits();
 
-  const keys = readStrings(reader);
+  const keys = readStrings(readBytes(reader));
   for (const authors = new IntegerReader(readBytes(reader)); authors.hasMore;) {
     const replica = authors.next() >>> 0;
     commits.graph.addAuthor(replica);
@@ -84,8 +84,8 @@ export function writeJson(writer: ByteWriter, list: readonly unknown[]): void {
   writeBytes(writer, new TextEncoder().encode(JSON.stringify(list)));
 }
 
-export function readJson(reader: ByteReader): unknown[] {
-  const json = UTF_8.decode(readBytes(reader));
+export function readJson(bytes: Uint8Array): unknown[] {
+  const json = UTF_8.decode(bytes);
   let list: unknown;
   try {
     list = JSON.parse(json);
@@ -96,8 +96,8 @@ export function readJson(reader: ByteReader): unknown[] {
   return list;
 }
 
-export function readStrings(reader: ByteReader): string[] {
-  const strings = readJson(reader);
+export function readStrings(bytes: Uint8Array): string[] {
+  const strings = readJson(bytes);
   checkSave(strings.every((each) => typeof each === 'string'));
   return strings;
 }

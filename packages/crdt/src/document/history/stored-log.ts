@@ -19,7 +19,7 @@ import { CONTINUES, CommitLog } from './commit-log.ts';
 import type { Commits } from './commits.ts';
 import type { Cooperative } from './cooperative-scheduling.ts';
 import { ERASE, TYPE } from './operation.ts';
-import { LARGE_PIECE, PackedBytes, writePacked } from './packed-bytes.ts';
+import { PackedBytes, writePacked } from './packed-bytes.ts';
 
 /** A page ends at either limit, so that unpacking it takes a few milliseconds. */
 const PAGE_COMMITS = 2 ** 14;
@@ -190,8 +190,8 @@ export function* writeLog(writer: ByteWriter, commits: Commits): Cooperative<voi
     const { entries, typed, end } = entriesOf(commits, index, limit);
     yield;
     const page = new ByteWriter();
-    yield* writePacked(page, entries, LARGE_PIECE);
-    yield* writePacked(page, typed, LARGE_PIECE);
+    yield* writePacked(page, entries);
+    yield* writePacked(page, typed);
     pages.push(page.view());
     indexes.push((index = end));
   }

@@ -23,7 +23,7 @@ import { Int32Vector } from '../../text/int32-vector.ts';
 import { MAX_EVENTS } from '../../text/update.ts';
 import type { Commits } from './commits.ts';
 import type { Cooperative } from './cooperative-scheduling.ts';
-import { PackedBytes, writePacked } from './packed-bytes.ts';
+import { type MinGain, PackedBytes, SMALL_PIECE, writePacked } from './packed-bytes.ts';
 
 const PAGE_BITS = 6;
 const PAGE_RUNS = 2 ** PAGE_BITS;
@@ -201,7 +201,7 @@ export class StoredRuns implements LazyRuns {
 export function* writeRuns(
   writer: ByteWriter,
   { graph, heights, baseEvents }: Commits,
-  pieceBytes: number,
+  minGain: MinGain,
 ): Cooperative<void> {
   const { replicas, lasts } = graph.columns;
   const first = baseEvents > 0 ? 1 : 0;
@@ -238,5 +238,5 @@ export function* writeRuns(
     if ((run - first) % (32 * PAGE_RUNS) === 0) yield;
   }
   writeBytes(writer, encodeIntegers(directory));
-  yield* writePacked(writer, pages.view(), pieceBytes);
+  yield* writePacked(writer, pages.view(), minGain, SMALL_PIECE);
 }

@@ -6,9 +6,9 @@ import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
 import { CrdtError } from '../../errors.ts';
 import type { Commits } from '../history/commits.ts';
 import type { Cooperative } from '../history/cooperative-scheduling.ts';
-import { SMALL_PIECE, UNCOMPRESSED } from '../history/packed-bytes.ts';
+import { ALWAYS, NEVER } from '../history/packed-bytes.ts';
 import { readHistory, writeHistory } from '../history/stored-history.ts';
-import { writeState } from '../state/write-state.ts';
+import { type Compression, writeState } from '../state/write-state.ts';
 import type { ReplicaState } from './base-snapshot.ts';
 import type { Pruning } from './prune.ts';
 
@@ -25,16 +25,27 @@ export interface OpenedImage extends Measures {
   readonly rest: ByteReader;
 }
 
-/** @param measures given by a server. Its image goes over the network, so all of it is compressed. */
+/** A browser's image is only there to save time. */
+export const FOR_CACHE: Compression = { text: NEVER, rest: NEVER };
+/**
+ * Decompression takes time for each compressed byte. Prose shrinks too little, and decompressing it would
+ * be half of an open.
+ */
+export const FOR_STORAGE: Compression = { text: 4, rest: ALWAYS };
+/** A server's image goes to every new client. */
+export const FOR_NETWORK: Compression = { text: ALWAYS, rest: ALWAYS };
+
+/** @param measures given by a server */
 export function* writeImage(
   { commits, state }: ReplicaState,
+  compression: Compression,
   measures?: Measures,
 ): Cooperative<Uint8Array> {
   const writer = new ByteWriter();
   writer.integer(measures?.weight ?? 0);
   writer.integer(measures?.operations ?? 0);
-  yield* writeHistory(writer, commits, measures ? SMALL_PIECE : UNCOMPRESSED);
-  yield* writeState(writer, state, measures !== undefined);
+  yield* writeHistory(writer, commits, compression.rest);
+  yield* writeState(writer, state, compression);
   return writer.take();
 }
 

@@ -38,9 +38,12 @@ const BATCH = 2 ** 12;
  */
 export function* readState(reader: ByteReader, state: State): Cooperative<void> {
   const { commits, reverted } = state;
-  const containerKeys = readStrings(reader);
-  const registerKeys = readStrings(reader);
-  const image = new StateReader(reader, state, containerKeys);
+  // The tables are packed if they start with a length of 0, which no JSON has.
+  const first = readBytes(reader);
+  const tables = first.length > 0 ? reader : new ByteReader(new PackedBytes(reader).slice());
+  const containerKeys = readStrings(first.length > 0 ? first : readBytes(tables));
+  const registerKeys = readStrings(readBytes(tables));
+  const image = new StateReader(tables, reader, state, containerKeys);
   const { rows } = image;
 
   for (let rest = rows.next(); rest > 0; rest -= BATCH) {
@@ -81,18 +84,27 @@ class StateReader {
   #nextScalar = 1;
   /** The event of the last row. */
   #event = 0;
+  /** The container of the last referent. */
+  #container = 0;
+  /** Packed tables have steps where plain ones have the numbers of containers and their items. */
+  readonly #hasSteps: boolean;
 
-  constructor(reader: ByteReader, state: State, keys: readonly string[]) {
+  /** @param rest positioned at the text, once `tables` has been read */
+  constructor(tables: ByteReader, rest: ByteReader, state: State, keys: readonly string[]) {
     this.#state = state;
     this.#events = state.commits.graph.length;
     this.#keys = keys;
-    this.#scalars = readJson(reader);
-    this.#compounds = new ByteReader(readBytes(reader));
-    this.#owners = decodeIntegers(readBytes(reader));
-    this.rows = new IntegerReader(readBytes(reader));
+    this.#scalars = readJson(readBytes(tables));
+    this.#compounds = new ByteReader(readBytes(tables));
+    const owners = (this.#owners = decodeIntegers(readBytes(tables)));
+    this.#hasSteps = tables !== rest;
+    for (let at = 3; this.#hasSteps && at < owners.length; at += 3) {
+      (owners[at] as number) += owners[at - 3] as number;
+    }
+    this.rows = new IntegerReader(readBytes(tables));
     const [illFormed] = this.#scalars;
     checkSave(typeof illFormed === 'string');
-    this.#text = illFormed + UTF_8.decode(new PackedBytes(reader).slice());
+    this.#text = illFormed + UTF_8.decode(new PackedBytes(rest).slice());
   }
 
   /** Reads placements and entries. */
@@ -104,7 +116,8 @@ class StateReader {
       const event = (this.#event += step);
       checkSave(step >= Math.sign(state.referents.length) && event < this.#events);
       const flags = rows.next();
-      const container = this.#containerAt(rows.next());
+      this.#container = rows.next() + (this.#hasSteps ? this.#container : 0);
+      const container = this.#containerAt(this.#container);
       const other = rows.next();
       const isActive = (flags & IS_ACTIVE) !== 0;
 

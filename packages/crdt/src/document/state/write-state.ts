@@ -12,7 +12,7 @@ import { encodeIntegers, pushList, stepsOf, writeBytes } from '../../encoding/in
 import type { Key } from '../../encoding/keys.ts';
 import { type Plain, writePlain } from '../../encoding/plain.ts';
 import { type Cooperative, runYielding } from '../history/cooperative-scheduling.ts';
-import { LARGE_PIECE, SMALL_PIECE, UNCOMPRESSED, writePacked } from '../history/packed-bytes.ts';
+import { type MinGain, writePacked } from '../history/packed-bytes.ts';
 import { writeJson } from '../history/stored-history.ts';
 import {
   all,
@@ -39,11 +39,17 @@ export const MARK_ENDS_BEFORE = 4;
 /** A text is collected in parts of this many characters. */
 const TEXT_STEP = 2 ** 13;
 
-/** @param isForNetwork whether to compress what an open reads, too. That makes the open slower. */
+/** When to compress each part of an image. The commits are always compressed. */
+export interface Compression {
+  readonly text: MinGain;
+  /** The tables, the spans and the graph. */
+  readonly rest: MinGain;
+}
+
 export function* writeState(
   writer: ByteWriter,
   state: State,
-  isForNetwork: boolean,
+  compression: Compression,
 ): Cooperative<void> {
   const image = new StateWriter(state);
   yield* image.addContainers();
@@ -57,22 +63,25 @@ export function* writeState(
 
   // UTF-8 cannot encode a lone surrogate, but JSON can.
   const isPlain = text.isWellFormed();
-  writeJson(writer, [...state.containers.keys()]);
-  writeJson(writer, [...state.registers.keys()]);
-  writeJson(writer, [isPlain ? '' : text, ...image.scalars]);
-  writeBytes(writer, image.compounds.view());
+  const tables = new ByteWriter();
+  writeJson(tables, [...state.containers.keys()]);
+  writeJson(tables, [...state.registers.keys()]);
+  writeJson(tables, [isPlain ? '' : text, ...image.scalars]);
+  writeBytes(tables, image.compounds.view());
   yield;
-  writeBytes(writer, encodeIntegers(image.owners));
-  writeBytes(writer, encodeIntegers(rows));
+  writeBytes(tables, encodeIntegers(image.owners));
+  writeBytes(tables, encodeIntegers(rows));
   yield;
+  writer.byte(0);
+  yield* writePacked(writer, tables.view(), compression.rest);
   const utf8 = new TextEncoder().encode(isPlain ? text : '');
-  yield* writePacked(writer, utf8, isForNetwork ? LARGE_PIECE : UNCOMPRESSED);
-  yield* writePacked(writer, encodeIntegers(image.superseded), LARGE_PIECE);
-  yield* state.elements.save(writer, isForNetwork ? SMALL_PIECE : UNCOMPRESSED);
+  yield* writePacked(writer, utf8, compression.text);
+  yield* writePacked(writer, encodeIntegers(image.superseded));
+  yield* state.elements.save(writer, compression.rest);
 }
 
 class StateWriter {
-  /** Three integers for each container: its item, its key and its length. */
+  /** Three integers for each container: its item as a step, its key and its length. */
   readonly owners: number[] = [];
   readonly rows: number[] = [];
   readonly superseded: number[] = [];
@@ -87,6 +96,8 @@ class StateWriter {
   readonly #homes: Map<Entry, readonly [Container, Key]> = new Map();
   /** The event of the last row. */
   #event = 0;
+  /** The container of the last referent. */
+  #container = 0;
 
   constructor(state: State) {
     this.#state = state;
@@ -99,9 +110,11 @@ class StateWriter {
   *addContainers(): Cooperative<void> {
     const state = this.#state;
     const keys = new Map([...state.containers.keys()].map((key, nth) => [key, nth]));
+    let lastItem = 0;
     for (const container of this.#containers) {
       const { item, key, head, length, entries, value, isFresh } = container;
-      this.owners.push(item.id, keys.get(key) as number, length);
+      this.owners.push(item.id - lastItem, keys.get(key) as number, length);
+      lastItem = item.id;
       if (this.#numbers.set(container, this.#numbers.size).size % 1024 === 0) yield;
       for (const [name, few] of entries) {
         for (const entry of all(few)) this.#homes.set(entry, [container, name]);
@@ -130,12 +143,11 @@ class StateWriter {
       if ('list' in each) {
         const { id, removals } = each.item;
         const isMove = id !== each.event;
-        const list = this.#numbers.get(each.list) as number;
+        const list = this.#stepTo(each.list);
         rows.push(flags | (isMove ? PLACEMENT_IS_MOVE : 0), list, isMove ? id : removals);
       } else {
         const [map, key] = this.#homes.get(each) as readonly [Container, Key];
-        const number = this.#numbers.get(map) as number;
-        rows.push(flags | (each.exists ? ENTRY_EXISTS : 0), number, each.after);
+        rows.push(flags | (each.exists ? ENTRY_EXISTS : 0), this.#stepTo(map), each.after);
         this.#addValue(key);
       }
     });
@@ -209,6 +221,13 @@ class StateWriter {
     this.rows.push(event - this.#event);
     this.#event = event;
     return isActive ? IS_ACTIVE : 0;
+  }
+
+  /** Returns the distance from the last referent's container. Steps repeat, and so compress well. */
+  #stepTo(container: Container): number {
+    const last = this.#container;
+    this.#container = this.#numbers.get(container) as number;
+    return this.#container - last;
   }
 
   #addValue(value: Plain): void {

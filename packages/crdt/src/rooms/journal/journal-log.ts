@@ -19,7 +19,7 @@ import { partsOf } from '../../document/api/document.ts';
 import { eachCommit } from '../../document/changes/update.ts';
 import { BASE } from '../../document/history/commits.ts';
 import type { Cooperative } from '../../document/history/cooperative-scheduling.ts';
-import { UNCOMPRESSED } from '../../document/history/packed-bytes.ts';
+import { NEVER } from '../../document/history/packed-bytes.ts';
 import { split } from '../../document/snapshots/prune.ts';
 import { malformed } from '../../errors.ts';
 import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
@@ -273,7 +273,7 @@ export class JournalLog extends RoomLog {
     // than the final record can carry.
     const isWanted = (): boolean =>
       this.#snapshot === previous && this.#pruned === pruned && rest().length <= PART_BYTES;
-    const attachment = checkpointOf(this.document) && saveOf(this.document, UNCOMPRESSED);
+    const attachment = checkpointOf(this.document) && saveOf(this.document, NEVER);
     return { type: 'snapshot', body, attachment, rest, isWanted };
   }
 
