@@ -1,8 +1,8 @@
 /** The fast paths of a long text: streaks of keystrokes, the log's blocks, and the value's slices. */
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { skipDeletions, skipTyping } from '../../src/document/changes/keystrokes.ts';
 import { CONTINUES } from '../../src/document/history/commit-log.ts';
+import { skipDeletions, skipTyping } from '../../src/document/history/keystrokes.ts';
 import { ERASE, OperationReader, TYPE } from '../../src/document/history/operation.ts';
 import { Document, text } from '../../src/document.ts';
 import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';

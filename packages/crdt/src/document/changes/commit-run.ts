@@ -15,6 +15,7 @@ import type { EventRange } from '../../text/event-graph.ts';
 import { MAX_EVENTS } from '../../text/update.ts';
 import { CONTINUES } from '../history/commit-log.ts';
 import type { Commits } from '../history/commits.ts';
+import { type FramePosition, skipDeletions, skipTyping } from '../history/keystrokes.ts';
 import {
   ERASE,
   KEEP,
@@ -24,7 +25,6 @@ import {
   TYPE,
 } from '../history/operation.ts';
 import type { State } from '../state/state.ts';
-import { type FramePosition, skipDeletions, skipTyping } from './keystrokes.ts';
 
 /** A longer run is applied in pieces, which bounds the decoded operations that are held at a time. */
 const MAX_MERGED = 256;

@@ -1,6 +1,9 @@
 /**
- * The commits that came with a save, in compressed pages. A page is unpacked into a log of its own when
- * one of its commits is first read, and the next save copies it as it is.
+ * The commits that came with a save, in compressed pages, which the next save copies as they are.
+ *
+ * A page is long, so that it compresses well, but an undo reads only a few commits of many pages. The first
+ * read of a page therefore only cuts it into *chunks*. A chunk is unpacked into a log of its own when one
+ * of its commits is read.
  *
  * The first commit and the last few have pages of their own. The first identifies a room's document, and
  * the last go into the checksum of the next update, so an ordinary session unpacks nothing else.
@@ -10,6 +13,7 @@
  *
  * Invariant: unpacking restores every commit's bytes exactly, because replicas compare them.
  */
+import { countWhile } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
 import { readBytes, writeBytes } from '../../encoding/integers.ts';
 import { checkSave } from '../../errors.ts';
@@ -25,6 +29,8 @@ import { PackedBytes, writePacked } from './packed-bytes.ts';
 const PAGE_COMMITS = 2 ** 14;
 const PAGE_BYTES = 2 ** 15;
 const LAST_COMMITS = 8;
+/** A chunk ends with the entry that reaches this many commits. */
+const CHUNK_COMMITS = 64;
 
 /** The kinds of entry. All but the first leave out the headers. */
 const WHOLE_COMMIT = 0;
@@ -38,6 +44,16 @@ const NO_HEADER: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 /** The header of a commit without other parents and new fields. */
 const EMPTY_HEADER: Uint8Array = /* @__PURE__ */ new Uint8Array(1);
 
+interface Chunk {
+  /** The index and the first event of its first commit. */
+  readonly index: number;
+  readonly start: number;
+  readonly entries: Uint8Array;
+  /** The page's characters, from the chunk's first one on. */
+  readonly typed: Uint8Array;
+  log: CommitLog | undefined;
+}
+
 export class StoredLog {
   /** The index and the first event of each page's first commit, and at last the totals. */
   readonly indexes: Int32Vector = new Int32Vector();
@@ -46,7 +62,7 @@ export class StoredLog {
   /** The number of commits. */
   readonly length: number = 0;
   readonly #commits: Commits;
-  readonly #pages: (CommitLog | undefined)[] = [];
+  readonly #pages: (Chunk[] | undefined)[] = [];
 
   constructor(reader: ByteReader, commits: Commits) {
     this.#commits = commits;
@@ -69,16 +85,18 @@ export class StoredLog {
     const page = this.starts.lastAtMost(event);
     if (page < 0) return -1;
     if (page === this.packed.length) return this.length - 1;
-    return event === this.starts.at(page) ? this.indexes.at(page) : this.#at(page).indexOf(event);
+    if (event === this.starts.at(page)) return this.indexes.at(page);
+    return this.#logAt(page, 'start', event).indexOf(event);
   }
 
   startOf(index: number): number {
     const page = this.indexes.lastAtMost(index);
-    return index === this.indexes.at(page) ? this.starts.at(page) : this.#at(page).startOf(index);
+    if (index === this.indexes.at(page)) return this.starts.at(page);
+    return this.pageOf(index).startOf(index);
   }
 
   pageOf(index: number): CommitLog {
-    return this.#at(this.indexes.lastAtMost(index));
+    return this.#logAt(this.indexes.lastAtMost(index), 'index', index);
   }
 
   /**
@@ -86,59 +104,95 @@ export class StoredLog {
    * thereby spread the work over several tasks.
    */
   unpackNext(): boolean {
-    const page = this.packed.findIndex((_, nth) => this.#pages[nth] === undefined);
-    if (page >= 0) this.#at(page);
+    const page = this.packed.findIndex((_, nth) => !this.#pages[nth]?.every(({ log }) => log));
+    if (page >= 0) for (const { index } of this.#chunksOf(page)) this.pageOf(index);
     return page >= 0;
   }
 
-  #at(page: number): CommitLog {
-    return this.#pages[page] ?? this.#commits.readStored(() => this.#unpack(page));
+  /** Returns the log of the chunk that has a commit or an event. */
+  #logAt(page: number, by: 'index' | 'start', wanted: number): CommitLog {
+    const chunks = this.#chunksOf(page);
+    const chunk = chunks[countWhile(chunks, (each) => each[by] <= wanted) - 1] as Chunk;
+    return (chunk.log ??= this.#commits.readStored(() => unpack(chunk, this.#commits)));
   }
 
-  #unpack(page: number): CommitLog {
+  #chunksOf(page: number): Chunk[] {
+    return (this.#pages[page] ??= this.#commits.readStored(() => this.#split(page)));
+  }
+
+  /** Decompresses a page, checks its counts, and cuts it into chunks. */
+  #split(page: number): Chunk[] {
     const columns = new ByteReader(this.packed[page] as Uint8Array);
-    const entries = new ByteReader(new PackedBytes(columns).slice());
-    const typed = new ByteReader(new PackedBytes(columns).slice());
-    const headers = new Headers(this.#commits);
-    const frames = new ByteWriter();
-    const log = new CommitLog();
-    log.length = this.indexes.at(page);
-    let event = this.starts.at(page);
+    const entries = new PackedBytes(columns).slice();
+    const typed = new PackedBytes(columns).slice();
+    const reader = new ByteReader(entries);
+    const end = this.indexes.at(page + 1);
+    const chunks: Chunk[] = [];
+    let index = this.indexes.at(page);
+    let start = this.starts.at(page);
+    let typedAt = 0;
 
-    const beginCommit = (header: Uint8Array, operationBytes: number, events: number): void => {
-      checkSave(
-        event + events <= this.starts.at(page + 1) && log.length < this.indexes.at(page + 1),
-      );
-      log.addToIndex(event, frames.length);
-      event += events;
-      frames.integer(4 * (header.length + operationBytes) + CONTINUES);
-      for (let at = 0; at < header.length; at += 1) frames.byte(header[at] as number);
-    };
-
-    while (entries.remaining > 0) {
-      const code = entries.integer();
-      const kind = code % 4;
-      const events = Math.floor(code / 4);
-      checkSave(events > 0);
-      if (kind < TYPING) {
-        const bytes = readBytes(entries);
-        beginCommit(kind === OPERATIONS ? headers.of(event) : NO_HEADER, bytes.length, events);
-        frames.bytes(bytes);
-        continue;
+    while (reader.remaining > 0) {
+      const chunk = { index, start, typed: typed.subarray(typedAt), log: undefined };
+      const from = entries.length - reader.remaining;
+      while (reader.remaining > 0 && index < chunk.index + CHUNK_COMMITS) {
+        const code = reader.integer();
+        const kind = code % 4;
+        const events = Math.floor(code / 4);
+        index += kind < TYPING ? 1 : events;
+        start += events;
+        checkSave(events > 0 && index <= end);
+        if (kind < TYPING) readBytes(reader);
+        else if (kind === BACKSPACES) reader.integer();
+        else
+          for (let rest = events; rest > 0; rest -= 1)
+            typedAt += unitBytes(typed[typedAt] as number);
       }
+      chunks.push({ ...chunk, entries: entries.subarray(from, entries.length - reader.remaining) });
+    }
+    checkSave(index === end && start === this.starts.at(page + 1));
+    return chunks;
+  }
+}
 
-      let reference = kind === BACKSPACES ? entries.integer() : 0;
-      for (let rest = events; rest > 0; rest -= 1, reference += BACKSPACE_STEP) {
-        const operation = kind === TYPING ? typingOf(typed) : backspaceOf(reference);
-        beginCommit(headers.of(event), operation.length, 1);
-        for (const byte of operation) frames.byte(byte);
-      }
+/** Restores the commits of a chunk. */
+function unpack(chunk: Chunk, commits: Commits): CommitLog {
+  const entries = new ByteReader(chunk.entries);
+  const typed = new ByteReader(chunk.typed);
+  const headers = new Headers(commits);
+  const frames = new ByteWriter();
+  const log = new CommitLog();
+  log.length = chunk.index;
+  let event = chunk.start;
+
+  const beginCommit = (header: Uint8Array, operationBytes: number, events: number): void => {
+    log.addToIndex(event, frames.length);
+    event += events;
+    frames.integer(4 * (header.length + operationBytes) + CONTINUES);
+    for (let at = 0; at < header.length; at += 1) frames.byte(header[at] as number);
+  };
+
+  while (entries.remaining > 0) {
+    const code = entries.integer();
+    const kind = code % 4;
+    const events = Math.floor(code / 4);
+    if (kind < TYPING) {
+      const bytes = readBytes(entries);
+      beginCommit(kind === OPERATIONS ? headers.of(event) : NO_HEADER, bytes.length, events);
+      frames.bytes(bytes);
+      continue;
     }
 
-    checkSave(event === this.starts.at(page + 1) && log.length === this.indexes.at(page + 1));
-    log.keepFrames(frames.view());
-    return (this.#pages[page] = log);
+    let reference = kind === BACKSPACES ? entries.integer() : 0;
+    for (let rest = events; rest > 0; rest -= 1, reference += BACKSPACE_STEP) {
+      const operation = kind === TYPING ? typingOf(typed) : backspaceOf(reference);
+      beginCommit(headers.of(event), operation.length, 1);
+      for (const byte of operation) frames.byte(byte);
+    }
   }
+
+  log.keepFrames(frames.view());
+  return log;
 }
 
 /** Derives the headers of consecutive commits from the graph. */
@@ -165,10 +219,13 @@ class Headers {
 function typingOf(typed: ByteReader): number[] {
   const first = typed.byte();
   const operation = [TYPE, 2, 1, first];
-  // One UTF-16 unit takes up to three bytes.
-  if (first >= 0x80) operation.push(typed.byte());
-  if (first >= 0xe0) operation.push(typed.byte());
+  for (let rest = unitBytes(first); rest > 1; rest -= 1) operation.push(typed.byte());
   return operation;
+}
+
+/** Returns the length of the encoded UTF-16 unit that starts with the byte `first`. */
+function unitBytes(first: number): number {
+  return first < 0x80 ? 1 : first < 0xe0 ? 2 : 3;
 }
 
 /** Returns the operation that deletes one of the author's recent characters. */

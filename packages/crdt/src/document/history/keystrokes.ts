@@ -10,8 +10,8 @@
  */
 import { ByteReader } from '../../encoding/bytes.ts';
 import { readText } from '../../text/update.ts';
-import { CONTINUES } from '../history/commit-log.ts';
-import { ERASE, type Names, TYPE } from '../history/operation.ts';
+import { CONTINUES } from './commit-log.ts';
+import { ERASE, type Names, TYPE } from './operation.ts';
 
 /** A streak is indexed as a whole, so this bounds the size of a block in the log. */
 const MAX_STREAK = 64;
