@@ -8,8 +8,23 @@ import type { Bench, Measure } from '../bench.ts';
 
 const JOINED = ['paper', 'svelte', 'story', 'note', 'article', 'todos', 'shapes'];
 
-function row(name: string, unit: string, ratio: number): Measure {
-  return { name, unit, better: 'lower', target: `ratio >= ${ratio}` };
+/** A row's name is its document and one of these, so that `--rows` can select documents. */
+export const PATHS = {
+  load: 'Document.load',
+  openDocument: 'openDocument',
+  server: 'load on a server',
+  join: 'join a room',
+  bytes: 'bytes of a join',
+  Chromium: 'open in Chromium',
+} as const;
+
+function row(document: string, path: keyof typeof PATHS, ratio?: number): Measure {
+  return {
+    name: `${document}: ${PATHS[path]}`,
+    unit: path === 'bytes' ? 'kB' : 'ms',
+    better: 'lower',
+    ...(ratio !== undefined && { target: `ratio >= ${ratio}` }),
+  };
 }
 
 export const bench: Bench = {
@@ -19,11 +34,11 @@ export const bench: Bench = {
   settings: { scale: '1' },
   keepsData: true,
   measures: [
-    ...['load', 'openDocument', 'server'].map((path) => row(`${path}, paper`, 'ms', 4)),
-    ...JOINED.map((name) => row(`join, ${name}`, 'ms', 2)),
-    { name: 'join, memo', unit: 'ms', better: 'lower' },
-    ...[...JOINED, 'memo'].map((name) => row(`bytes, ${name}`, 'kB', 1)),
-    row('Chromium, paper', 'ms', 2),
-    row('Chromium, story', 'ms', 1.3),
+    ...(['load', 'openDocument', 'server'] as const).map((path) => row('paper', path, 4)),
+    ...JOINED.map((name) => row(name, 'join', 2)),
+    row('memo', 'join'),
+    ...[...JOINED, 'memo'].map((name) => row(name, 'bytes', 1)),
+    row('paper', 'Chromium', 2),
+    row('story', 'Chromium', 1.3),
   ],
 };

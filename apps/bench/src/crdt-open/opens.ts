@@ -13,7 +13,7 @@ import type { RoundReport } from '../bench.ts';
 import { isSelected } from '../contender.ts';
 import { cpuUsSince } from '../timing.ts';
 import { DOCUMENTS, historyOf, type Kind, type Replica } from './documents.ts';
-import { bench } from './index.ts';
+import { bench, PATHS } from './index.ts';
 
 const PAGES = fileURLToPath(import.meta.url).replace(
   /[/\\](dist|src)[/\\].*$/,
@@ -66,7 +66,8 @@ export async function report(
 }
 
 function partsOf(row: string): { path: string; name: string; kind: Kind } {
-  const [path, name] = row.split(', ') as [string, string];
+  const [name, label] = row.split(': ') as [string, string];
+  const [path] = Object.entries(PATHS).find(([, each]) => each === label)!;
   return { path, name, kind: DOCUMENTS[name]!.kind };
 }
 
