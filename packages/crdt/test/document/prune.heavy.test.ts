@@ -87,7 +87,9 @@ describe('a pruned document', () => {
     const { alice, bob, forgotten } = aged();
     expect(forgotten).toBeGreaterThan(1500);
     expect(alice.value).toEqual(bob.value);
-    expect(alice.save().length).toBeLessThan(bob.save().length / 8);
+    expect(alice.updateSince().length).toBeLessThan(bob.updateSince().length / 8);
+    // A long history compresses much better than a small snapshot.
+    expect(alice.save().length).toBeLessThan(bob.save().length / 5);
     const carol = open(3);
     carol.apply(alice.updateSince());
     const dave = open(4, alice.save());
