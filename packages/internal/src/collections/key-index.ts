@@ -26,6 +26,10 @@ const PLACE = 2 ** PLACE_BITS - 1;
 /** Marks a free slot. `undefined` cannot, because it is a valid key. */
 const NONE = /* @__PURE__ */ Symbol();
 
+/** All empty indexes share these arrays. The first insert replaces them before it writes. */
+const ONE_EMPTY_CHAIN = /* @__PURE__ */ new Int32Array(1);
+const NO_SLOTS = /* @__PURE__ */ new Int32Array(0);
+
 export interface KeyHasher<K> {
   /** Returns a 32-bit hash, which must stay the same until the next call of `adapt`. */
   hashOf(key: K): number;
@@ -55,9 +59,9 @@ export class KeyIndex<K> {
    * The first link of each chain. A link is slot + 1, or 0 for none. Its upper bits hold bits of
    * the key's hash, which avoids most key comparisons.
    */
-  #heads = new Int32Array(4);
-  #next = new Int32Array(16);
-  #hashes = new Int32Array(16);
+  #heads = ONE_EMPTY_CHAIN;
+  #next = NO_SLOTS;
+  #hashes = NO_SLOTS;
   /** Whether a chain has been too long since the table last grew. */
   #hasCollided = false;
   /** The key of the last failed lookup, until the next insert. */
@@ -138,8 +142,8 @@ export class KeyIndex<K> {
     }
 
     if (slot >= this.#next.length) {
-      this.#next = grown(this.#next, slot * 2);
-      this.#hashes = grown(this.#hashes, slot * 2);
+      this.#next = grown(this.#next, slot * 2 || 16);
+      this.#hashes = grown(this.#hashes, this.#next.length);
     }
     if (2 * this.size > this.#heads.length) this.#rebuild(2 * this.#heads.length, false);
     else if (this.#missedChainLength >= MAX_CHAIN) this.#resolveCollisions();
@@ -207,7 +211,7 @@ export class KeyIndex<K> {
     const map = new Map<K, number>();
     for (const [slot, key] of this.#keys.entries()) if (key !== NONE) map.set(key as K, slot);
     this.#map = map;
-    this.#heads = this.#next = this.#hashes = new Int32Array(0);
+    this.#heads = this.#next = this.#hashes = NO_SLOTS;
   }
 }
 
