@@ -9,7 +9,7 @@ export const bench: Bench = {
   peers: ['rate-limiter-flexible'],
   keepsData: true,
   measures: [
-    { name: 'a. one caller, 10,000 keys', ...rate, target: 'ratio >= 0.8' },
+    { name: 'a. one caller, 10,000 keys', ...rate, target: 'ratio >= 1' },
     { name: 'b. 64 callers, 10,000 keys', ...rate, target: 'ratio >= 3.5' },
     { name: 'c. 64 callers, one key', ...rate },
     { name: 'd. 64 callers, a million keys', ...rate },

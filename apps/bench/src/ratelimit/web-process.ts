@@ -2,6 +2,7 @@
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { dirname, join } from 'node:path';
 import { freePorts } from '@ds/demo';
 import { HashRing } from '@ds/hashring';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
@@ -16,7 +17,8 @@ export interface WebProcess {
 export async function openWebProcess(): Promise<WebProcess> {
   const [port] = await freePorts(1);
   const key = randomBytes(32);
-  const node = fork(new URL('serving-node.js', import.meta.url), [
+  // The build moves this module to a shared chunk, so its own URL does not lead to the program.
+  const node = fork(join(dirname(process.argv[1]!), 'serving-node.js'), [
     String(port),
     key.toString('hex'),
   ]);
