@@ -48,6 +48,8 @@ export async function writeNodeEntries(
       codeSplitting: { groups: [{ name: 'main', test: (id) => ofMain.has(id) }] },
       plugins: [{ name: 'for-node', renderChunk: forNode }],
       comments: { legal: true, annotation: false, jsdoc: false },
+      // A single other character makes Node decode and scan the whole file as UTF-16.
+      charset: 'ascii',
       sourcemap: true,
       sourcemapExcludeSources: true,
     }),
