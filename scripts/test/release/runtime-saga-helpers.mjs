@@ -1,8 +1,7 @@
 /** Throws unless an order is held exactly if the failure of its async helper is unhandled. */
-import { equal } from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { NonRetryableError, openMemorySagas, saga } from '@ds/saga';
 
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const slow = (ctx) => ctx.step('slow', { run: () => sleep(20) });
 
 async function helper(ctx) {
@@ -40,6 +39,7 @@ async function outcomeOf(before) {
 
 export async function checkHelpers() {
   for (const [name, before] of Object.entries({ ...HELD, ...SHIPPED })) {
-    equal(await outcomeOf(before), name in HELD ? 'SAGA_PARKED' : 'shipped', name);
+    const [outcome, wanted] = [await outcomeOf(before), name in HELD ? 'SAGA_PARKED' : 'shipped'];
+    if (outcome !== wanted) throw new Error(`${name}: expected ${wanted}, got ${outcome}`);
   }
 }

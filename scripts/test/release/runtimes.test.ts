@@ -200,6 +200,12 @@ describe('on workerd', () => {
     await testOnWorkerd(workerd, join(project, 'workerd', 'json'), code);
   });
 
+  it("a helper's unhandled failure holds a saga's pivot", async (context) => {
+    need(workerd, context);
+    const code = `${beside('runtime-saga-helpers.mjs')}export default { test: checkHelpers };`;
+    await testOnWorkerd(workerd, join(project, 'workerd', 'saga-helpers'), code);
+  });
+
   it('the LSM tree compresses in JavaScript', async (context) => {
     need(workerd, context);
     const cwd = join(project, 'workerd', 'lsm');
@@ -241,6 +247,16 @@ describe('the LSM tree', () => {
     const { folder, complaint } = await bundle(cwd, 'main.mjs');
     expect([complaint, await runInBrowser(browser, folder, 0)]).toEqual(['', '']);
   });
+});
+
+it("a helper's unhandled failure holds a saga's pivot in Chromium", async (context) => {
+  const browser = await openBrowser();
+  if (browser === undefined) return unavailable(context, 'there is no /usr/bin/chromium');
+  onTestFinished(() => browser.close());
+  const cwd = join(project, 'saga-helpers-chromium');
+  write(cwd, 'main.mjs', `${beside('runtime-saga-helpers.mjs')}await checkHelpers();`);
+  const { folder, complaint } = await bundle(cwd, 'main.mjs');
+  expect([complaint, await runInBrowser(browser, folder, 0)]).toEqual(['', '']);
 });
 
 it("objects that outlive a test's fake timers continue on the real ones", async () => {
