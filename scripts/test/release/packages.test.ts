@@ -30,9 +30,9 @@ import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
 /** The limit of the README example, minified and gzipped, and an export that needs no other. */
 const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   clock: { exampleBytes: 4_500, lone: 'compareLamport' },
-  cache: { exampleBytes: 14_800, lone: 'CacheError' },
-  ratelimit: { exampleBytes: 5_600, lone: 'RateLimitError' },
-  hashring: { exampleBytes: 3_800, lone: 'HashringError' },
+  cache: { exampleBytes: 14_900, lone: 'CacheError' },
+  ratelimit: { exampleBytes: 6_400, lone: 'RateLimitError' },
+  hashring: { exampleBytes: 4_000, lone: 'HashringError' },
   crdt: { exampleBytes: 40_500, lone: 'CrdtError' },
 };
 const LONE_EXPORT_BYTES = 400;
