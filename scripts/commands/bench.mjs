@@ -1,4 +1,5 @@
 // `npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]`: measures a package against its peers.
+// `npm run bench -- --write [PACKAGE…] [--saved]` rewrites the figures in the docs from new runs.
 //
 // The peers are installed here and only here, into apps/bench/peers/node_modules: neither the demo
 // nor the tests ever download them.
@@ -17,8 +18,11 @@ export async function run([name, ...args]) {
   const known = readdirSync(join(BENCH, 'src')).filter((folder) =>
     existsSync(join(BENCH, 'src', folder, 'index.ts')),
   );
-  if (!known.includes(name)) {
-    const usage = 'usage: npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]';
+  const isWrite = name === '--write';
+  if (!isWrite && !known.includes(name)) {
+    const usage =
+      'usage: npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]\n' +
+      '       npm run bench -- --write [PACKAGE…] [--saved]';
     const wrong = !name || name.startsWith('-') ? '' : `There is no bench named '${name}'.\n`;
     throw new Stop(`${wrong}${usage}\nPackages with a bench: ${known.sort().join(', ')}.`);
   }
@@ -29,9 +33,11 @@ export async function run([name, ...args]) {
     await install({ dir: peers, manifests, args: ['--ignore-workspace', '--ignore-scripts'] });
   }
   // An app is measured in its built form. The kv bench has kv-store as a peer.
-  const app = name === 'kv' ? 'kv-store' : name;
+  const app = name === 'kv' || isWrite ? 'kv-store' : name;
   const isApp = existsSync(join(ROOT, 'apps', app, 'package.json'));
   await build(['@ds/bench', ...(isApp ? [`@ds/${app}`] : [])]);
-  const file = join(BENCH, 'dist/main.js');
-  return handOver(process.execPath, [file, name, ...args], { cwd: ROOT });
+  const program = isWrite
+    ? [join(BENCH, 'dist/pages/main.js')]
+    : [join(BENCH, 'dist/main.js'), name];
+  return handOver(process.execPath, [...program, ...args], { cwd: ROOT });
 }

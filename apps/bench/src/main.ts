@@ -1,11 +1,12 @@
 /** `node dist/main.js PACKAGE [--rounds N] [--syncs] [--json]`, called by `npm run bench`. */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { availableParallelism, cpus, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Bench, Result, RoundReport, SyncCounts } from './bench.ts';
 import { compare } from './comparison.ts';
+import { machine } from './machine.ts';
 import { runRounds } from './rounds.ts';
 import { countSyncs } from './sync-count.ts';
 import { table } from './table.ts';
@@ -111,7 +112,7 @@ async function measure(): Promise<Result> {
   return {
     package: bench.package,
     date: new Date().toISOString(),
-    machine: `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.version}`,
+    machine: machine(),
     rounds,
     contenders: [...reports.values()].flatMap(([report]) => {
       if (!report) return [];

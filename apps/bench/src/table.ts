@@ -1,4 +1,4 @@
-/** The result for people: a Markdown table, ready for a README. */
+/** The result for people: a Markdown table, with each row's target. */
 import type { Result } from './bench.ts';
 
 export function table({ rows, contenders, machine, rounds, syncs }: Result): string {
@@ -13,15 +13,25 @@ export function table({ rows, contenders, machine, rounds, syncs }: Result): str
     row.target ?? '',
     row.met === null ? '' : row.met ? 'yes' : 'no',
   ]);
-  const lines = [head, head.map(() => '---'), ...body].map((cells) => `| ${cells.join(' | ')} |`);
   const notes = contenders.map(
     ({ name, version, configuration }) => `- ${name} ${version}: ${configuration}`,
   );
   const counted = Object.entries(syncs ?? {}).map(([name, count]) => `${name} ${count}`);
   const syncNote = counted.length > 0 ? `Syncs seen by strace: ${counted.join(', ')}.` : '';
-  return [`${machine}, medians of ${rounds} rounds.`, '', ...lines, '', ...notes, syncNote]
-    .join('\n')
-    .trimEnd();
+  const about = `${machine}, medians of ${rounds} rounds.`;
+  return [about, '', markdownTable(head, body), '', ...notes, syncNote].join('\n').trimEnd();
+}
+
+/** Columns of plain numbers are aligned to the right. */
+export function markdownTable(
+  head: readonly string[],
+  body: readonly (readonly string[])[],
+): string {
+  const rule = head.map((_, column) =>
+    body.every((cells) => /^[\d,.]*$/.test(cells[column]!)) ? '--:' : '---',
+  );
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  return [line(head), `|${rule.join('|')}|`, ...body.map(line)].join('\n');
 }
 
 /** Three significant digits, and thousands set apart. */

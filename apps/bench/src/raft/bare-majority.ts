@@ -1,7 +1,7 @@
 /** An upper bound: one message to each of two peers and one response, batched per tick. */
 import type { Channel } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { ownVersion, runContender } from '../contender.ts';
+import { runContender } from '../contender.ts';
 import { perSecond } from '../timing.ts';
 
 type Message = readonly (number | Uint8Array)[];
@@ -49,8 +49,8 @@ const agreed = (inFlight: number) => (durationMs: number) => perSecond(inFlight,
 
 await runContender(
   {
-    name: 'bare majority',
-    version: ownVersion('@ds/transport'),
+    name: 'floor',
+    version: process.version,
     configuration: 'three nodes, one thread, memory network; no log, no terms, no machine',
   },
   {

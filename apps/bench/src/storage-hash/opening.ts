@@ -33,14 +33,11 @@ export async function opening({ settings }: RunContext): Promise<object> {
     const sortedBytes = liveHeapBytes() - heapBefore;
     await store.close();
     return {
-      package: 'storage-hash',
-      date: new Date().toISOString(),
-      records: records.count,
-      loadCpuUs: load.cpuUs / records.count,
-      openMs: open.wallMs,
-      sortMs: sort.wallMs,
-      tableBytesPerKey: tableBytes / records.count,
-      sortedBytesPerKey: sortedBytes / records.count,
+      'CPU time of the load, µs per record': load.cpuUs / records.count,
+      'opening the store, ms': open.wallMs,
+      'sorting its keys, ms': sort.wallMs,
+      'hash table, bytes per key': tableBytes / records.count,
+      'sorted keys, bytes per key': sortedBytes / records.count,
     };
   } finally {
     rmSync(directory, { recursive: true, force: true });

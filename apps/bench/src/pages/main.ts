@@ -1,0 +1,57 @@
+/**
+ * `npm run bench -- --write [PACKAGE…] [--saved]`: runs the commands on the pages of those packages,
+ * or of all, and rewrites their tables and the headlines of the READMEs.
+ *
+ * Each run is saved in .ds/bench. `--saved` takes a command's saved run if there is one, which
+ * resumes after an interruption, or applies a changed pattern of rows.
+ */
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { machine } from '../machine.ts';
+import { runProgram } from '../rounds.ts';
+import { argumentsOf, figuresIn, withFigures } from './blocks.ts';
+import { figuresOf, type Run } from './figures.ts';
+import { currentReadmes } from './headlines.ts';
+
+const SAVED = '.ds/bench';
+const BENCH = fileURLToPath(new URL('../main.js', import.meta.url));
+
+const { values, positionals: names } = parseArgs({
+  options: { saved: { type: 'boolean' } },
+  allowPositionals: true,
+});
+const read = (path: string): string => readFileSync(path, 'utf8');
+const runs = new Map<string, Promise<Run>>();
+
+for (const path of (names.length > 0 ? names : ['*']).flatMap(pagesOf)) {
+  const bodies: string[] = [];
+  for (const { command, rows } of figuresIn(read(path))) {
+    bodies.push(figuresOf(await runs.getOrInsertComputed(command, runOf), rows));
+  }
+  writeFileSync(path, withFigures(read(path), bodies));
+  console.error(`✓ ${path}`);
+}
+for (const [path, readme] of currentReadmes(read)) writeFileSync(path, readme);
+
+function pagesOf(name: string): string[] {
+  const pages = globSync(`{packages,apps}/${name}/docs/*.md`).filter(
+    (path) => figuresIn(read(path)).length > 0,
+  );
+  if (pages.length > 0) return pages.sort();
+  console.error(`No page of '${name}' has figures.`);
+  return process.exit(1);
+}
+
+async function runOf(command: string): Promise<Run> {
+  const file = `${SAVED}/${encodeURIComponent(command)}.json`;
+  if (values.saved && existsSync(file)) return JSON.parse(read(file)) as Run;
+
+  console.error(`… npm run bench -- ${command}`);
+  const printed = await runProgram([process.execPath, BENCH, ...argumentsOf(command), '--json']);
+  const output = JSON.parse(printed.trimEnd().split('\n').at(-1)!) as object;
+  const run: Run = { machine: machine(), date: new Date().toISOString(), output };
+  mkdirSync(SAVED, { recursive: true });
+  writeFileSync(file, JSON.stringify(run));
+  return run;
+}
