@@ -13,6 +13,7 @@ export { listStreams } from './embedded/list-streams.ts';
 export { DELETED } from './journal.ts';
 export {
   decodeCommand as decodeJournalCommand,
+  encodeOperation as encodeJournalOperation,
   isMaintenanceCommand,
   notLaterThan,
 } from './replicated/commands.ts';

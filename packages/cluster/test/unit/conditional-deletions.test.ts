@@ -1,13 +1,16 @@
-import { decodeJournalCommand, withDeletionCondition } from '@ds/journal/internal';
+import {
+  decodeJournalCommand,
+  encodeJournalOperation,
+  withDeletionCondition,
+} from '@ds/journal/internal';
 import type { RaftNode } from '@ds/raft';
 import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
 import { decodeCommand } from '@ds/raft/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { encodeOperation } from '../../../journal/src/replicated/commands.ts';
 import { gatingDeletions } from '../../src/member/network/conditional-deletions.ts';
 
-const PROPOSED = withDeletionCondition(encodeOperation(['delete', 's', 7], 1), () => false);
+const PROPOSED = withDeletionCondition(encodeJournalOperation(['delete', 's', 7], 1), () => false);
 const [IGNORED, ENFORCED] = [
   ['delete', 's'],
   ['delete', 's', 7],

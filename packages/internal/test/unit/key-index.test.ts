@@ -34,34 +34,37 @@ function usesHasher(index: KeyIndex<string>): boolean {
   return index.missedHash !== undefined;
 }
 
-it.each([1, 2, 2 ** 31])('matches a Map after any inserts and removals, with %i hashes', (n) => {
-  const property = fc.property(fc.array(keys, { maxLength: 400, size: 'max' }), (sequence) => {
-    const index = new KeyIndex(hasherWith(n));
-    const map = new Map<unknown, number>();
-    const free: number[] = [];
-    for (const key of sequence) {
-      const slot = index.findAgain(key);
-      expect(slot).toBe(map.get(key) ?? -1);
-      if (slot < 0) {
-        const taken = free.pop() ?? index.places;
-        index.add(key, taken);
-        map.set(key, taken);
-      } else if (slot % 3 > 0) {
-        index.remove(slot);
-        map.delete(key);
-        free.push(slot);
-        expect(index.find(key)).toBe(-1);
+it.each([1, 2, 2 ** 31])(
+  'matches a Map after any inserts and removals, with %i hashes',
+  async (n) => {
+    const property = fc.property(fc.array(keys, { maxLength: 400, size: 'max' }), (sequence) => {
+      const index = new KeyIndex(hasherWith(n));
+      const map = new Map<unknown, number>();
+      const free: number[] = [];
+      for (const key of sequence) {
+        const slot = index.findAgain(key);
+        expect(slot).toBe(map.get(key) ?? -1);
+        if (slot < 0) {
+          const taken = free.pop() ?? index.places;
+          index.add(key, taken);
+          map.set(key, taken);
+        } else if (slot % 3 > 0) {
+          index.remove(slot);
+          map.delete(key);
+          free.push(slot);
+          expect(index.find(key)).toBe(-1);
+        }
       }
-    }
 
-    expect(index.size).toBe(map.size);
-    for (const [key, slot] of map) expect(index.find(key)).toBe(slot);
-    const slots = Array.from({ length: index.places }, (_, slot) => slot);
-    const held = slots.filter((slot) => index.has(slot)).map((slot) => index.keyAt(slot));
-    expect(new Set(held)).toEqual(new Set(map.keys()));
-  });
-  fc.assert(property, { seed: 1, numRuns: 40 });
-});
+      expect(index.size).toBe(map.size);
+      for (const [key, slot] of map) expect(index.find(key)).toBe(slot);
+      const slots = Array.from({ length: index.places }, (_, slot) => slot);
+      const held = slots.filter((slot) => index.has(slot)).map((slot) => index.keyAt(slot));
+      expect(new Set(held)).toEqual(new Set(map.keys()));
+    });
+    await fc.assert(property, { seed: 1, numRuns: 40 });
+  },
+);
 
 it('ordinary keys stay in the hash table', () => {
   const index = new KeyIndex({ hashOf: hashText });
