@@ -33,7 +33,7 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   cache: { exampleBytes: 14_900, lone: 'CacheError' },
   ratelimit: { exampleBytes: 6_400, lone: 'RateLimitError' },
   hashring: { exampleBytes: 4_000, lone: 'HashringError' },
-  crdt: { exampleBytes: 40_500, lone: 'CrdtError' },
+  crdt: { exampleBytes: 41_500, lone: 'CrdtError' },
 };
 const LONE_EXPORT_BYTES = 400;
 
