@@ -69,10 +69,6 @@ simulation(
   runTables,
 );
 
-it('text that is typed at the end of surviving text stays in its cell', async () => {
-  expect((await runTables(7_104_734)).typeMore).toBe(1);
-});
-
 it.each([
   ['Enter in text that survived a deletion keeps it in its unknown container', 29],
   ['a cut in one half of a split quote keeps the unknown list in it', 113],

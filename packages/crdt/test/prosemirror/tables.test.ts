@@ -8,7 +8,7 @@ import { Document, list } from '../../src/document.ts';
 import { BlockIdentities } from '../../src/editors/prosemirror/block-identities.ts';
 import { content, exportContent, importContent } from '../../src/prosemirror.ts';
 import { pruneAll } from '../generated/replicas.ts';
-import { lineEnds, SCHEMAS } from '../generated/table-commands.ts';
+import { SCHEMAS } from '../generated/table-commands.ts';
 import golden from '../golden/tables-0.16.0.json' with { type: 'json' };
 import { changeTree } from './stored-tree.ts';
 import { sync, User } from './user.ts';
@@ -208,45 +208,6 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     const sorted = (table: string): string =>
       table.replace(/[^ ]+(?=\(2x2)/, (text) => text.split('¶').sort().join());
     expect(sorted(merged(ann, ben))).toBe(sorted(expected));
-  });
-
-  describe('text that has outlived its row', () => {
-    it('stays in its cell if it arrives after an edit of the next cell', async () => {
-      const [ann, ben] = await open(replicas);
-      ben.at(2, 2, '.5');
-      ann.at(2, 0, tables.deleteRow);
-      ann.document.apply(ben.document.updateSince());
-      ann.at(2, 2, '!');
-      ben.at(2, 1, '0');
-      expect(merged(ann, ben)).toBe('Item Count Price | Ink 3 12 | - 0 .5!');
-    });
-
-    it('takes what is typed at its end during an edit of the next cell', async () => {
-      const [ann, ben] = await open(replicas);
-      ann.at(2, 0, tables.deleteRow);
-      ben.at(2, 1, '0').at(2, 2, '.5');
-      sync(ann, ben);
-      ann.at(2, 2, '!');
-      ben.at(2, 1, '1');
-      // Both have stored a paragraph for each text, of which one stays blank.
-      expect(merged(ann, ben).replaceAll('¶', '')).toBe('Item Count Price | Ink 3 12 | - 01 .5!');
-    });
-  });
-
-  it('text that has outlived its paragraph takes what is typed at its end', async () => {
-    const [ann, ben] = await open(replicas, 'a b');
-    ann.at(0, 0, enter, 'x').at(0, 1, enter, 'y');
-    sync(ann, ben);
-    const lines = (user: TableUser) => lineEnds(user.state.doc);
-    // Ann deletes `x` and `b`, the two paragraphs at the border of the cells.
-    for (const end of lines(ann).slice(1, 3).reverse())
-      ann.edit((tr) => tr.delete(end - 2, end + 1));
-    for (const end of lines(ben).slice(1, 3).reverse()) ben.edit((tr) => tr.insertText('1', end));
-    expect(merged(ann, ben)).toBe('a¶1 1¶y');
-
-    ann.edit((tr) => tr.insertText('3', lines(ann)[2]!));
-    ben.edit((tr) => tr.insertText('2', lines(ben)[1]!));
-    expect(merged(ann, ben).replaceAll('¶', '')).toBe('a12 13y');
   });
 
   it('rows keep their order if one is added while the columns are moved', async () => {

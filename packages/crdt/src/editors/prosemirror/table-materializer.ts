@@ -6,10 +6,6 @@
  * ones that are not shown. It copies no text, so concurrent edits still apply, and it changes nothing
  * that users see.
  *
- * A line that has lost a delimiter is moved too, so that its new delimiters enclose nothing else. A new
- * `OPEN` in front of the text as it lies would directly follow the previous line. It would then take in
- * what a colleague is typing at the end of that line, or in the deleted cells between the two.
- *
  * Two users may both do this. Each vacant cell is then stored twice, and readers show the two as one.
  */
 import type { Item } from '../../document/state/contents.ts';
@@ -70,8 +66,8 @@ export class TableMaterializer {
   }
 
   #placeLine(line: Line, keepsOpen: boolean): void {
-    if (keepsOpen && line.close && this.#rebuilt.staying.has(line)) {
-      this.#after = line.after;
+    if (this.#rebuilt.staying.has(line)) {
+      if (keepsOpen || line.close || line.runs.length > 0) this.#after = line.after;
       return;
     }
     const text = this.#writer.charactersOf(line);
