@@ -1,4 +1,4 @@
-/** One member process. Its arguments are its id and its directory. */
+/** One member process. Its arguments are its id, its directory, and `bootstrap` for a new group. */
 import { openRaftMember, type RaftMember, type RaftStatus } from '@ds/raft';
 import { openLsm } from '@ds/storage-lsm';
 import connect from './connect.ts';
@@ -8,7 +8,7 @@ type Answer = Pick<RaftStatus, 'self' | 'term'>;
 export type Member = RaftMember<Row[], void, void, Answer>;
 
 const member: Member = await openRaftMember<string, Row[], void, void, Answer>({
-  bootstrap: true,
+  bootstrap: process.argv[4] === 'bootstrap',
   ...(await connect(process.argv[2])),
   directory: process.argv[3]!,
   openStore: ({ directory, fileSystem }) => openLsm(directory, { fileSystem }),

@@ -42,7 +42,11 @@ async function start(members: string[], backup?: string): Promise<Group & Pick<M
     const flags = ['--self', 'a', '--members', members.join()];
     await run(process.execPath, [COMMAND, 'restore', backup, join(servers.folder, 'a'), ...flags]);
   }
-  servers.start(members.map((id) => [process.execPath, MEMBER, id, join(servers.folder, id)]));
+  // Two empty members that may bootstrap would found a rival of the restored group.
+  const mode = backup === undefined ? 'bootstrap' : 'join';
+  servers.start(
+    members.map((id) => [process.execPath, MEMBER, id, join(servers.folder, id), mode]),
+  );
 
   const { transport } = await connect();
   const client = connectRaftGroup<Member>({ members, transport, onProblem() {} });
