@@ -2,7 +2,8 @@
  * The binary interface of apps/kv-store as a client that measures needs it: the handshake of
  * @ds/transport-ws (its client-handshake.ts draws it), then one request at a time under one id.
  *
- * Frames are masked with zeros, which leaves their bytes as they are.
+ * Frames are masked with zeros, which leaves their bytes as they are. After the handshake, each ends
+ * with its number (frame-numbers.ts).
  *
  * Source: RFC 6455, 5.2.
  */
@@ -16,12 +17,14 @@ const ID = 'b';
 const CHANNEL = 'kv-client';
 const TIMEOUT_MS = 10_000;
 const MAGIC = 'DSWC\u0001';
+const OFFERS_NUMBERS = Buffer.from('DSSEQ1');
+const NUMBER_BYTES = 4;
 /** A response to `ID` that is a result: `[1, 'b', [0, ...`. */
 const RESULT = Buffer.from([0x93, 0x01, 0xa1, ID.charCodeAt(0), 0x93, 0x00]);
 
 export function websocket({ name, secret }: { name: string; secret: string }): Protocol {
   let step: 'upgrade' | 'challenge' | 'welcome' = 'upgrade';
-  let isFirst = true;
+  let sent = 0;
   return {
     greeting: [
       Buffer.from(
@@ -37,7 +40,8 @@ export function websocket({ name, secret }: { name: string; secret: string }): P
         if (!bytes.toString('latin1', 0, end).startsWith('HTTP/1.1 101 ')) {
           throw new Error('the server speaks no WebSocket');
         }
-        const hello = [Buffer.from(`${MAGIC}\u0001`), randomBytes(16), Buffer.from(name)];
+        const instance = [randomBytes(16 - OFFERS_NUMBERS.length), OFFERS_NUMBERS];
+        const hello = [Buffer.from(`${MAGIC}\u0001`), ...instance, Buffer.from(name)];
         write(masked(Buffer.concat(hello)));
         step = 'challenge';
         return { taken: end + 4, ready: false };
@@ -52,18 +56,15 @@ export function websocket({ name, secret }: { name: string; secret: string }): P
     },
     frame: (request) => {
       // A channel travels as its name once, and as its number from then on.
-      if (!isFirst) return request;
-      isFirst = false;
-      const message = request.subarray(request.length - messageBytes(request));
-      return masked(
-        Buffer.concat([Buffer.from([0xd9, CHANNEL.length]), Buffer.from(CHANNEL), message]),
-      );
+      const frame = sent === 0 ? withChannelName(request) : Buffer.from(request);
+      frame.writeUInt32LE(sent++, frame.length - NUMBER_BYTES);
+      return frame;
     },
     answered: (bytes) => {
       let complete = false;
       const taken = eachFrame(bytes, (body) => {
-        // An empty frame only says that the node is there.
-        if (body.length === 0) return;
+        // A frame with only its number is a heartbeat.
+        if (body.length === NUMBER_BYTES) return;
         const message = body.subarray(body[0] === 0xd9 ? 2 + body[1]! : 1);
         if (!message.subarray(0, RESULT.length).equals(RESULT)) {
           throw new Error(`a request was answered with ${body.toString('latin1')}`);
@@ -75,10 +76,16 @@ export function websocket({ name, secret }: { name: string; secret: string }): P
   };
 }
 
-/** A request on the numbered channel, ready to be sent. */
+/** A request on the numbered channel, with room for the frame's number. */
 export function websocketRequest(body: readonly unknown[]): Buffer {
   const message = encodePlain([0, ID, TIMEOUT_MS, body]);
-  return masked(Buffer.concat([Buffer.from([0]), message]));
+  return masked(Buffer.concat([Buffer.from([0]), message, Buffer.alloc(NUMBER_BYTES)]));
+}
+
+function withChannelName(request: Buffer): Buffer {
+  const message = request.subarray(request.length - messageBytes(request));
+  const name = [Buffer.from([0xd9, CHANNEL.length]), Buffer.from(CHANNEL)];
+  return masked(Buffer.concat([...name, message]));
 }
 
 /** The length of a frame's message, after the channel number. */

@@ -13,6 +13,7 @@ import { keyName, type Store } from './store.ts';
 
 const KILLS = 10;
 const RETRY_MS = 5;
+const START_TIMEOUT_MS = 30_000;
 const PUT_EVERY_MS = 20;
 const NEVER: AbortSignal = new AbortController().signal;
 /** Between a node's return and the next kill: longer than either store takes to make it whole. */
@@ -54,8 +55,10 @@ async function firstAnswer(store: Store, ports: readonly number[]): Promise<numb
 
 /** Resolves when a put at `port` has been answered well. */
 export async function putUntilAnswered(store: Store, port: number): Promise<void> {
+  const endMs = performance.now() + START_TIMEOUT_MS;
   while (!(await putOnce(store, port, NEVER))) {
     store.servers.check();
+    if (performance.now() > endMs) throw new Error(`the node at port ${port} accepts no put`);
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }

@@ -1,10 +1,14 @@
-/** One member process. Its arguments are its id, its directory, and `bootstrap` for a new group. */
+/**
+ * One member process. Its arguments are its id, its directory, `bootstrap` or `join`, and the port at
+ * which it gives the answer to a query of its own. A client's query would go to the leader.
+ */
+import { createServer } from 'node:http';
 import { openRaftMember, type RaftMember, type RaftStatus } from '@ds/raft';
 import { openLsm } from '@ds/storage-lsm';
 import connect from './connect.ts';
 import type { Row } from './workload.ts';
 
-type Answer = Pick<RaftStatus, 'self' | 'term'>;
+export type Answer = Pick<RaftStatus, 'self' | 'term'>;
 export type Member = RaftMember<Row[], void, void, Answer>;
 
 const member: Member = await openRaftMember<string, Row[], void, void, Answer>({
@@ -17,3 +21,7 @@ const member: Member = await openRaftMember<string, Row[], void, void, Answer>({
   },
   query: () => ({ self: member.self, term: member.status().term }),
 });
+
+createServer(async (_, response) => {
+  response.end(JSON.stringify(await member.query()));
+}).listen(Number(process.argv[5]), '127.0.0.1');

@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '@ds/demo';
 import { connectRaftGroup } from '@ds/raft';
 import { ownVersion } from '../contender.ts';
-import { report } from '../kv/load.ts';
+import { report, whenReady } from '../kv/load.ts';
 import { Servers } from '../kv-store/servers.ts';
 import connect from './connect.ts';
-import type { Member } from './member.ts';
+import type { Answer, Member } from './member.ts';
 import { type Group, measureSizes, run } from './workload.ts';
 
 const COMMAND = fileURLToPath(new URL('bin.js', import.meta.resolve('@ds/raft/package.json')));
@@ -33,7 +33,8 @@ const configuration = '3 processes, execute on an LSM store, fsync on';
 report({ name: '@ds/raft', version: ownVersion('@ds/raft'), configuration }, results);
 
 async function start(members: string[], backup?: string): Promise<Group & Pick<Member, 'propose'>> {
-  const ports = await freePorts(members.length);
+  const ports = await freePorts(2 * members.length);
+  const queryPorts = ports.slice(members.length);
   const peers = Object.fromEntries(members.map((id, i) => [id, `ws://127.0.0.1:${ports[i]}`]));
   process.env.DS_BENCH_GROUP = JSON.stringify({ peers, secret: randomUUID() });
 
@@ -45,7 +46,14 @@ async function start(members: string[], backup?: string): Promise<Group & Pick<M
   // Two empty members that may bootstrap would found a rival of the restored group.
   const mode = backup === undefined ? 'bootstrap' : 'join';
   servers.start(
-    members.map((id) => [process.execPath, MEMBER, id, join(servers.folder, id), mode]),
+    members.map((id, i) => [
+      process.execPath,
+      MEMBER,
+      id,
+      join(servers.folder, id),
+      mode,
+      String(queryPorts[i]),
+    ]),
   );
 
   const { transport } = await connect();
@@ -54,7 +62,8 @@ async function start(members: string[], backup?: string): Promise<Group & Pick<M
     servers,
     propose: client.propose,
     put: (row) => client.propose([row]),
-    term: async () => Math.max(...(await Promise.all(members.map(termOf)))),
+    term: async () =>
+      Math.max(...(await Promise.all(members.map((id, i) => termOf(servers, id, queryPorts[i]!))))),
     backUp: (file) => run(process.execPath, [COMMAND, 'backup', file, '--connect', CONNECT]),
     async close() {
       client.close();
@@ -65,16 +74,10 @@ async function start(members: string[], backup?: string): Promise<Group & Pick<M
 }
 
 /** A member that is still copying the state passes its queries to the leader. */
-async function termOf(id: string): Promise<number> {
-  const { transport } = await connect();
-  const client = connectRaftGroup<Member>({ members: [id], transport, onProblem() {} });
-  try {
-    for (; ; await setTimeout(100)) {
-      const { self, term } = await client.query();
-      if (self === id) return term;
-    }
-  } finally {
-    client.close();
-    await transport.close();
+async function termOf(servers: Servers, id: string, port: number): Promise<number> {
+  for (; ; await setTimeout(100)) {
+    const response = await whenReady(servers, () => fetch(`http://127.0.0.1:${port}`));
+    const { self, term } = (await response.json()) as Answer;
+    if (self === id) return term;
   }
 }
