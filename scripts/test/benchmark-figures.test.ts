@@ -1,126 +1,103 @@
-/**
- * A package's docs/benchmarks.md is the source of its figures. The root README and the package's own
- * repeat two of them, each as `4.43 (2.94 to 5.16)`: the main use, and then the weakest row.
- */
-import { readFileSync } from 'node:fs';
+/** The published figures are those that `npm run bench -- --write` writes, and they are current. */
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { argumentsOf, figuresIn, withFigures } from '../../apps/bench/src/pages/blocks.ts';
+import { figuresOf, ratiosIn } from '../../apps/bench/src/pages/figures.ts';
+import { currentReadmes } from '../../apps/bench/src/pages/headlines.ts';
 import { ROOT } from '../setup/workspace.mjs';
 
-interface Headline {
-  /** The start of a ratio's name. The first ratio with such a name is meant. */
-  readonly main: string;
-  readonly weakest: string;
-  /** Ratios on the page that do not compare this package with another system. */
-  readonly unrelated?: RegExp;
-  /** Another package whose page also measures this one, and the names of those ratios. */
-  readonly alsoIn?: readonly [name: string, ratios: RegExp];
-}
+const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
+const PAGES = globSync('{packages,apps}/*/docs/*.md', { cwd: ROOT }).filter((path) =>
+  read(path).includes('<!-- figures'),
+);
+const NODE = JSON.parse(read('package.json')).engines.node.match(/\d+/)[0];
+const PEERS = JSON.parse(read('apps/bench/peers/package.json')).dependencies;
 
-const HEADLINES: Readonly<Record<string, Headline>> = {
-  raft: {
-    main: 'object: puts, 64 callers',
-    weakest: 'store: puts, 1 caller, cold',
-    unrelated: /in flight/,
-  },
-  crdt: { main: 'text, local edit', weakest: 'story, first open' },
-  hashring: { main: 'the owner among 3 nodes', weakest: 'a ring of 3 nodes is made (row 2)' },
-  clock: { main: 'issue a timestamp as text', weakest: 'hybrid timestamp, real clock' },
-  saga: { main: 'orders per second', weakest: "a lone order's median latency (row 2)" },
-  ratelimit: { main: 'what the middleware adds', weakest: 'one caller' },
-  cache: { main: '`fetch`, hit', weakest: '`fetch`, miss whose loader reads `signal` (ratio 2)' },
-  'storage-lsm': {
-    main: '`put`, each awaited',
-    weakest: 'run with `openLsm`',
-    alsoIn: ['storage-btree', /openLsm/],
-  },
-  'storage-btree': { main: '`get`', weakest: '`refresh` and `get`', unrelated: /openLsm/ },
-};
+it('the READMEs repeat the figures of the benchmark pages', () => {
+  for (const [path, readme] of currentReadmes(read)) {
+    expect(read(path), `${path}: run npm run bench -- --write PACKAGE`).toBe(readme);
+  }
+});
 
-const FIGURE = /[\d.]+ \([\d.]+ to [\d.]+\)/g;
-/** A table has the range in brackets, or in the next cell. */
-const RATIO_IN_TABLE = /([\d.]+)(?: \(| \| |; )([\d.]+ to [\d.]+)/g;
+it.each(PAGES)('%s has figures from the present Node and peers only', (path) => {
+  const page = read(path);
+  const blocks = figuresIn(page);
+  expect(blocks).toHaveLength(page.split('<!-- figures').length - 1);
+  for (const { command, body } of blocks) {
+    const about = body.split('\n').at(-1)!;
+    expect(about, command).toContain(`Node v${NODE}.`);
+    for (const [, name = '', version] of about.matchAll(/([@\w/.-]+) (\d[\w.-]*\w)/g)) {
+      if (name in PEERS) expect(version, `${command}: ${name}`).toBe(PEERS[name]);
+    }
+  }
 
-interface Ratio {
-  /** The row's first cell. A repeated row adds `(row 2)`, and a row's second ratio `(ratio 2)`. */
-  readonly name: string;
-  readonly value: number;
-  readonly figure: string;
-  /** The file and line. */
-  readonly place: string;
-}
-
-function linesOf(file: string): string[] {
-  return readFileSync(join(ROOT, file), 'utf8').split('\n');
-}
-
-function ratiosOf(packageName: string): Ratio[] {
-  const file = `packages/${packageName}/docs/benchmarks.md`;
-  const rowCounts = new Map<string, number>();
-  const suffix = (word: string, nth: number): string => (nth > 1 ? ` (${word} ${nth})` : '');
-
-  return linesOf(file).flatMap((line, index) => {
-    if (!line.startsWith('|')) return [];
-    const title = line.split('|')[1]!.trim();
-    const nthRow = (rowCounts.get(title) ?? 0) + 1;
-    rowCounts.set(title, nthRow);
-    return [...line.matchAll(RATIO_IN_TABLE)].map(([, value, range], column) => ({
-      name: title + suffix('row', nthRow) + suffix('ratio', column + 1),
-      value: Number(value),
-      figure: `${value} (${range})`,
-      place: `${file}:${index + 1}`,
-    }));
-  });
-}
-
-/** Says how to correct the figures in the chosen lines of `file`. */
-function corrections(file: string, isChosen: (line: string) => boolean, wanted: Ratio[]): string[] {
-  const found = linesOf(file).flatMap((line, index) =>
-    isChosen(line) ? (line.match(FIGURE) ?? []).map((figure) => ({ figure, line: index + 1 })) : [],
+  const prose = withFigures(
+    page,
+    blocks.map(() => ''),
   );
-  if (found.length !== wanted.length) {
-    const figures = wanted.map(({ figure, name }) => `"${figure}" for "${name}"`);
-    return [`${file}: give exactly two figures, ${figures.join(' and then ')}`];
-  }
+  expect(prose).not.toMatch(/\d\.\d+ to \d+\.\d+[) ]/);
+});
 
-  return found.flatMap(({ figure, line }, index) => {
-    const source = wanted[index]!;
-    if (figure === source.figure) return [];
-    return `${file}:${line}: replace "${figure}" with "${source.figure}", from ${source.place}`;
+describe('a block of figures', () => {
+  const row = (name: string, peerName: string, ratio: number) => ({
+    name,
+    unit: 'ms',
+    ours: 1_234.5,
+    peer: 1_234.5 * ratio,
+    peerName,
+    ratio,
+    spread: [ratio / 2, ratio * 2],
   });
-}
+  const run = {
+    machine: 'a machine, Node v26.0.0',
+    date: '2027-01-08T12:00:00Z',
+    output: {
+      rounds: 5,
+      contenders: [
+        { name: 'ours', version: '1.0.0' },
+        { name: 'one', version: '2.0.0' },
+        { name: 'floor', version: 'v26.0.0' },
+      ],
+      rows: [row('a. get', 'one', 20), row('a. get', 'floor', 0.5), row('b. put', 'one', 2)],
+    },
+  };
 
-describe.each(Object.entries(HEADLINES))('the figures of %s', (packageName, headline) => {
-  const { unrelated, alsoIn } = headline;
-  const ratios = [
-    ...ratiosOf(packageName).filter(({ name }) => !unrelated?.test(name)),
-    ...(alsoIn ? ratiosOf(alsoIn[0]).filter(({ name }) => alsoIn[1].test(name)) : []),
-  ];
-
-  function named(start: string): Ratio {
-    const ratio = ratios.find(({ name }) => name.startsWith(start));
-    if (ratio) return ratio;
-    const names = ratios.map(({ name }) => `"${name}"`).join(', ');
-    throw new Error(`No row "${start}" has a ratio and a range. In HEADLINES, use one of ${names}`);
-  }
-
-  it('are the same in both READMEs as in its benchmarks', () => {
-    const wanted = [named(headline.main), named(headline.weakest)];
-    const link = `](packages/${packageName}/docs/benchmarks.md)`;
-    const changes = [
-      ...corrections('README.md', (line) => line.includes(link), wanted),
-      ...corrections(`packages/${packageName}/README.md`, () => true, wanted),
-    ];
-    if (changes.length > 0) expect.fail(changes.join('\n'));
+  it('names a lone peer in its head, and has only the chosen rows', () => {
+    expect(figuresOf(run, /put/).split('\n')).toEqual([
+      '| Measure | Unit | Ours | one | Ratio (range over rounds) |',
+      '|---|---|--:|--:|---|',
+      '| put | ms | 1,235 | 2,469 | 2.00 (1.00 to 4.00) |',
+      '',
+      'Medians of 5 alternating rounds on a machine, Node v26.0.0 (2027-01-08), against one 2.0.0. A ratio above 1 favours ours.',
+    ]);
   });
 
-  it('include its weakest row', () => {
-    const lowest = ratios.reduce((a, b) => (b.value < a.value ? b : a));
-    if (named(headline.weakest).value === lowest.value) return;
-    expect.fail(
-      `The weakest row is now "${lowest.name}" (${lowest.place}). Enter that name as \`weakest\` in ` +
-        `HEADLINES, and describe the row with "${lowest.figure}" as the second figure in README.md ` +
-        `and packages/${packageName}/README.md.`,
-    );
+  it('gives the ratios back, each with its measure and its peer', () => {
+    expect(ratiosIn(figuresOf(run, /./))).toEqual([
+      { measure: 'get', peer: 'one', value: 20, text: '20.0 (10.0 to 40.0)' },
+      { measure: 'get', peer: 'floor', value: 0.5, text: '0.50 (0.25 to 1.00)' },
+      { measure: 'put', peer: 'one', value: 2, text: '2.00 (1.00 to 4.00)' },
+    ]);
+  });
+
+  it('lists the output of an alternative mode by its paths', () => {
+    const output = { small: { ms: 0.12345 }, note: 'text' };
+    expect(figuresOf({ ...run, output }, /./)).toContain('| small: ms | 0.123 |\n| note | text |');
+  });
+
+  it('is refused if no row matches', () => {
+    expect(() => figuresOf(run, /scan/)).toThrow('no row that matches /scan/');
+  });
+
+  it('is replaced without a change to the text around it', () => {
+    const start =
+      "## Reads\n\n<!-- figures: ^get -->\n```sh\nnpm run bench -- x --rows 'a b'\n```\n";
+    const page = withFigures(`${start}old\n<!-- end -->\n\nText.\n`, ['$& new']);
+    expect(page).toBe(`${start}\n$& new\n\n<!-- end -->\n\nText.\n`);
+
+    const { command, ...block } = figuresIn(page)[0]!;
+    expect(block).toEqual({ rows: /^get/, heading: 'Reads', body: '$& new' });
+    expect(argumentsOf(command)).toEqual(['x', '--rows', 'a b']);
   });
 });

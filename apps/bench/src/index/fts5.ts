@@ -8,7 +8,7 @@ await inFolder(async (folder) => {
   const figures = await measureText(definitions, new Fts5Table(`${folder}/index.db`));
   report(
     'SQLite FTS5',
-    peerVersion('better-sqlite3'),
+    `in better-sqlite3 ${peerVersion('better-sqlite3')}`,
     'better-sqlite3, WAL, one sync per 1,000 documents',
     figures,
   );

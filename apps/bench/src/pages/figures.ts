@@ -18,6 +18,9 @@ export interface Ratio {
   readonly text: string;
 }
 
+/** The contender that does only the unavoidable part of the work, and that nobody could use instead. */
+export const FLOOR = 'floor';
+
 const RATIO = 'Ratio (range over rounds)';
 /** The start of a row's name that only serves `--rows`. */
 const SELECTOR = /^([a-z]\.|README:) /;
@@ -37,8 +40,11 @@ export function figuresOf({ machine, date, output }: Run, chosen: RegExp): strin
   );
   const peers = output.contenders
     .filter(({ name }) => rows.some(({ peerName }) => peerName === name))
-    // A baseline is part of the benchmark, and reports Node's version as its own.
-    .map(({ name, version }) => (machine.endsWith(version) ? name : `${name} ${version}`));
+    .map(({ name, version }) => {
+      if (name === FLOOR) return 'the floor';
+      // Other baselines are part of the benchmark too, and have no release of their own.
+      return machine.endsWith(version) || version === 'workspace' ? name : `${name} ${version}`;
+    });
   const method = output.rounds > 1 ? `Medians of ${output.rounds} alternating rounds` : 'One round';
   const about = `${method} ${where}, against ${AND.format(peers)}. A ratio above 1 favours ours.`;
   return `${comparisons(rows, output.rounds > 1)}\n\n${about}`;

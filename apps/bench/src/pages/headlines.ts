@@ -4,7 +4,7 @@
  */
 import { markdownTable } from '../table.ts';
 import { figuresIn, withHeadlines } from './blocks.ts';
-import { type Ratio, ratiosIn } from './figures.ts';
+import { FLOOR, type Ratio, ratiosIn } from './figures.ts';
 
 interface Headline {
   readonly title: string;
@@ -15,19 +15,32 @@ interface Headline {
 }
 
 const HEADLINES: Readonly<Record<string, Headline>> = {
-  raft: { title: 'Raft', main: '', use: 'puts from 64 callers, on three processes' },
-  crdt: { title: 'CRDT `Document`', main: '', use: 'typing' },
-  hashring: { title: 'Hash ring', main: '', use: "finding a key's owner" },
-  clock: { title: 'Hybrid logical clock', main: '', use: 'issuing a timestamp as text' },
-  saga: { title: 'Sagas', main: '', use: 'orders per second on PostgreSQL' },
-  ratelimit: { title: 'Rate limiter', main: '', use: 'the middleware in Express' },
-  cache: { title: 'Local cache', main: '', use: 'misses on real traces' },
-  'storage-lsm': { title: 'LSM tree', main: '', use: 'a durable `put`' },
-  'storage-btree': { title: 'B+tree', main: '', use: 'a `get`' },
+  raft: {
+    title: 'Raft',
+    main: 'object: puts, 64 callers',
+    use: 'puts from 64 callers, on three processes',
+  },
+  crdt: { title: 'CRDT `Document`', main: 'text, local edit', use: 'typing' },
+  hashring: { title: 'Hash ring', main: 'the owner among 3 nodes', use: "finding a key's owner" },
+  clock: {
+    title: 'Hybrid logical clock',
+    main: 'issue a timestamp as text',
+    use: 'issuing a timestamp as text',
+  },
+  saga: {
+    title: 'Sagas',
+    main: 'one process: orders, 64 in flight',
+    use: 'orders per second on PostgreSQL',
+  },
+  ratelimit: {
+    title: 'Rate limiter',
+    main: 'Express: added to a request, draft-8 headers',
+    use: 'the middleware in Express',
+  },
+  cache: { title: 'Local cache', main: 'misses, mean of all traces', use: 'misses on real traces' },
+  'storage-lsm': { title: 'LSM tree', main: 'durable put', use: 'a durable `put`' },
+  'storage-btree': { title: 'B+tree', main: 'get', use: 'a `get`' },
 };
-
-/** Contenders that do only the unavoidable part of the work, and that nobody could use instead. */
-const FLOOR = /^floor\b/;
 
 /** @returns each README that has headlines, by its path, with the figures of the present pages */
 export function currentReadmes(read: (path: string) => string): Map<string, string> {
@@ -60,7 +73,7 @@ function chosenRatios(
 ): { main: Ratio; weakest: Ratio & { heading: string } } {
   const tables = figuresIn(page).map(({ body, heading }) =>
     ratiosIn(body)
-      .filter(({ peer }) => !FLOOR.test(peer))
+      .filter(({ peer }) => peer !== FLOOR)
       .map((ratio) => ({ ...ratio, heading })),
   );
   const mains = tables
