@@ -13,8 +13,8 @@ const BUNDLE_ADVICE =
   "The thread's program is a file of @ds/cluster, so a bundle must keep that package external";
 
 /**
- * With Node's larger default, the buffers of socket reads pile up
- * between two minor collections until they start a full one (docs/event-loop.md).
+ * Node allocates a buffer for every read of a socket. In a larger young generation, those can pile up
+ * between two minor collections until they start a full one.
  */
 const YOUNG_GENERATION_MB = 48;
 
