@@ -18,7 +18,7 @@ export interface Ratio {
   readonly text: string;
 }
 
-/** The contender that does only the unavoidable part of the work, and that nobody could use instead. */
+/** The baseline that does only the unavoidable part of the work. It is no library, so it is not a peer. */
 export const FLOOR = 'floor';
 
 const RATIO = 'Ratio (range over rounds)';

@@ -17,7 +17,7 @@ import {
 } from './process.ts';
 
 export const ROWS = {
-  rate: 'jobs, 120 enqueued at once',
+  rate: 'jobs, 120 enqueued concurrently',
   queries: 'queries per job',
   priorities: 'jobs, a third of them with a priority',
 } as const;
