@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { ROOT } from '../../api/releases.ts';
 import { closedLater, ENTRANCES } from './entrances.ts';
 
 /** The other files that declare a default name, each with the reason why it mixes nothing. */
