@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { HashRing } from '@ds/hashring';
 import type { AsyncLimiter, Decision } from '@ds/ratelimit';
-import { DistributedLimiter } from '@ds/ratelimit/distributed';
+import { DistributedLimiter, type LimiterService, serveLimiters } from '@ds/ratelimit/distributed';
 import type { Transport } from '@ds/transport';
 import type { Plan, Settings } from '../settings/settings.ts';
 
@@ -27,19 +27,30 @@ class PlanLimiter extends DistributedLimiter {
   }
 }
 
+/** The ring and the transport take their names from one setting, so they cannot differ. */
+const onProblem = (): void => {};
+
 export class Limits {
   readonly #transport: Transport;
   #ring: HashRing | undefined;
+  /** Keeps the buckets that this gateway owns while a reload replaces their plan's limiter. */
+  #service: LimiterService | undefined;
   #limiters: ReadonlyMap<string, PlanLimiter> = new Map();
 
   constructor(transport: Transport) {
     this.#transport = transport;
   }
 
-  /** Returns the limiters by plan. A plan whose limit is unchanged keeps its buckets. */
+  /** Returns the limiters by plan. Callers keep their usage unless their plan's period changes. */
   configure({ gateways, plans = {} }: Settings): ReadonlyMap<string, AsyncLimiter> {
     // The epoch is constant, because gateways that restart or reload cannot agree on another one.
     this.#ring = new HashRing({ epoch: 1, nodes: Object.keys(gateways) });
+    this.#service ??= serveLimiters({
+      transport: this.#transport,
+      view: () => this.#ring,
+      onProblem,
+    });
+
     const before = this.#limiters;
     this.#limiters = new Map(
       Object.entries(plans).map(([name, { priority: _, ...bucket }]) => {
@@ -52,15 +63,14 @@ export class Limits {
 
   async close(): Promise<void> {
     await Promise.all([...this.#limiters.values()].map((limiter) => limiter.close()));
+    await this.#service?.close();
   }
 
   #replace(old: PlanLimiter | undefined, name: string, bucket: Plan): PlanLimiter {
     if (old && isDeepStrictEqual(old.bucket, bucket)) return old;
-    // This frees the plan's channel synchronously.
+    // This frees the plan's name synchronously.
     void old?.close();
     const ownerOf = (caller: string) => this.#ring!.ownerOf(caller);
-    // The ring and the transport take their names from one setting, so they cannot differ.
-    const onProblem = (): void => {};
     const transport = this.#transport;
     const limiter = new PlanLimiter({
       ...bucket,

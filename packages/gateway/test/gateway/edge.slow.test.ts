@@ -304,6 +304,27 @@ describe('a reload', () => {
     expect((await fetch(gateway.url)).status).toBe(429);
   });
 
+  it.each([{ limit: 1 }, { limit: 2, burst: 1 }])('keeps the usage under %o', async (changed) => {
+    steadyTime();
+    const shop = [await backend('a')];
+    const route = { public: false, anonymousPlan: 'one' };
+    const settings = (plan: { limit: number }) =>
+      settingsFor(shop, route, { plans: { one: { ...plan, per: 'day' } } });
+    const gateway = await open(settings({ limit: 2 }));
+    expect([await read(gateway.url), await read(gateway.url)]).toEqual(['a', 'a']);
+
+    await gateway.reload(settings(changed));
+    expect((await fetch(gateway.url)).status).toBe(429);
+
+    await gateway.reload(settings({ limit: 3 }));
+    const higher = await fetch(gateway.url);
+    expect([higher.status, higher.headers.get('RateLimit-Policy')]).toEqual([
+      200,
+      '"one";q=3;w=86400',
+    ]);
+    expect((await fetch(gateway.url)).status).toBe(429);
+  });
+
   it('that fails names the field and changes nothing', async () => {
     const gateway = await open(settingsFor([await backend('kept')], {}, at({})));
     const other = [await backend('other')];
