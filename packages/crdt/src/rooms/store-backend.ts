@@ -2,6 +2,7 @@
  * The rooms of a single server, in a key-value store. Nobody else writes to the store, so a loaded room
  * is always current, and any other can be loaded synchronously.
  */
+import { sharedByCopies } from '@ds/internal';
 import type { DocumentSchema } from '../document/api/options.ts';
 import { undecodableWarning } from '../sync/sync-message.ts';
 import { HostedRoom, type RoomHost } from './hosted-room.ts';
@@ -13,6 +14,10 @@ import type { ServerDocument } from './server-document.ts';
 import { deletionOf, type RoomStore, StoreLog } from './store-log.ts';
 import { TimeSlicer } from './time-slicer.ts';
 
+/** The stores of the servers that are open. Two servers would overwrite each other's changes. */
+const storesInUse = (): WeakSet<RoomStore> =>
+  sharedByCopies('crdt/room-stores', () => new WeakSet<RoomStore>());
+
 export class StoreBackend implements RoomBackend {
   readonly rooms: RoomTable;
   readonly #store: RoomStore;
@@ -20,6 +25,12 @@ export class StoreBackend implements RoomBackend {
   readonly #host: RoomHost;
 
   constructor(store: RoomStore, context: BackendContext) {
+    if (storesInUse().has(store)) {
+      throw new TypeError(
+        'Rooms: this store already has a room server; await its close() first, or give each server ' +
+          'its own store, or let them share a journal',
+      );
+    }
     this.#store = store;
     this.#context = context;
     this.rooms = new RoomTable(context.settings, { expired: (room) => void room.close() });
@@ -31,6 +42,11 @@ export class StoreBackend implements RoomBackend {
       changed: (name) => void this.#reportChange(name),
       failed: (room, error) => this.#failed(room, error),
     };
+  }
+
+  /** Refuses other servers the store until `close`. Call it once nothing else can fail the start. */
+  claimStore(): void {
+    storesInUse().add(this.#store);
   }
 
   open(name: string): HostedRoom {
@@ -68,7 +84,11 @@ export class StoreBackend implements RoomBackend {
   async close(): Promise<void> {
     this.rooms.cancelTimers();
     const saved = Promise.all(this.rooms.loaded().map((room) => room.close()));
-    await this.#context.shutdown.waitUnlessAborted(saved);
+    try {
+      await this.#context.shutdown.waitUnlessAborted(saved);
+    } finally {
+      storesInUse().delete(this.#store);
+    }
     for (const room of this.rooms.loaded()) this.rooms.remove(room);
   }
 

@@ -11,7 +11,9 @@ import { connectCache, serveCache } from '@ds/cache/processes';
 import { RedisTier, TieredCache } from '@ds/cache/redis';
 import { openWriteBehind } from '@ds/cache/write-behind';
 import { Text } from '@ds/crdt';
+import { Rooms } from '@ds/crdt/rooms';
 import { replicate } from '@ds/crdt/sync';
+import { openEventStore } from '@ds/eventstore';
 import { openGateway } from '@ds/gateway';
 import { openGossip } from '@ds/gossip';
 import { HashRing } from '@ds/hashring';
@@ -42,12 +44,14 @@ import { connectLimiter } from '@ds/ratelimit/processes';
 import { RedisLimiter } from '@ds/ratelimit/redis';
 import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
 import { IdempotentCalls, SharedIdempotentCalls } from '@ds/resilience/idempotency';
+import { openSagas } from '@ds/saga';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { dataset, serveBatch } from '@ds/streams/batch';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openTabTransport } from '@ds/transport/tabs';
 import { openThreadTransport, ThreadRelay } from '@ds/transport/threads';
+import { openTransactions } from '@ds/txn';
 import { onTestFinished } from 'vitest';
 
 export interface Entrance {
@@ -57,6 +61,8 @@ export interface Entrance {
   readonly refusal: RegExp;
   /** Which call that is. */
   readonly refuses: 'first' | 'second';
+  /** Whether the table also shows that a call succeeds once the first has been closed. */
+  readonly reopens?: boolean;
   share(): (() => unknown) | Promise<() => unknown>;
 }
 
@@ -128,6 +134,11 @@ function exclusive<Shared>(
   return { declaredIn, refuses: 'second', refusal, share };
 }
 
+/** An entrance that takes no name, and has the same keys in every store. */
+function onePerStore(refusal: RegExp, open: (store: MemoryStore) => unknown): Entrance {
+  return { ...exclusive('', refusal, store, open), reopens: true };
+}
+
 /** Lets a row leave out an option that the types require. */
 const without = (options: object) => options as never;
 
@@ -182,6 +193,18 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
     /is on the network 'default' already/,
     () => closedLater(new ThreadRelay()),
     (relay) => openThreadTransport({ self: 'a', port: relay.createPort() }),
+  ),
+
+  openKv: onePerStore(/in use by another Kv/, (store) => openKv({ store })),
+  openJournal: onePerStore(/already has a journal open/, (store) => openJournal({ store })),
+  openSagas: onePerStore(/already has a journal open/, (store) => openSagas({ store, sagas: [] })),
+  openEventStore: onePerStore(/already has an event store/, (store) => openEventStore({ store })),
+  openTransactions: onePerStore(/already has open transactions/, (store) =>
+    openTransactions({ store }),
+  ),
+  Rooms: onePerStore(
+    /already has a room server/,
+    (store) => new Rooms({ store, transport: newTransport(), access: () => 'write' }),
   ),
 
   ClusterCache: onChannel(

@@ -26,6 +26,14 @@ it.each(Object.entries(ENTRANCES))('two calls of %s share nothing', async (_, en
   await expect(call()).rejects.toThrow(entrance.refusal);
 });
 
+const REOPENING = Object.entries(ENTRANCES).filter(([, { reopens }]) => reopens);
+
+it.each(REOPENING)('closing the result of %s frees its store', async (_, entrance) => {
+  const open = await entrance.share();
+  await Object(await open()).close();
+  expect(closedLater(await open())).toBeDefined();
+});
+
 /** An optional name whose doc comment gives a default. The empty prefix of a filter is none. */
 const DEFAULT_NAME =
   /@default[\s*]+(?!''[,\s]*(?:which[^*]*)?\*\/\s+readonly prefix)['`](?:(?!\*\/)[\s\S])*\*\/\s+readonly (?:name|prefix|schema|table|channel|namespace|network|lock|viewKey)\?/;
