@@ -15,7 +15,7 @@
  * Cost while nothing changes: one held request and one query every `HOLD_MS`, and no entry in the log.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { checkOptions, crc32, eitherSignal } from '@ds/internal';
+import { checkOptions, closable, crc32, eitherSignal } from '@ds/internal';
 import { compareBytes } from '@ds/storage/internal';
 import { readU64, writeU64 } from '../big-endian.ts';
 import type { WaitOptions } from '../interfaces/node.ts';
@@ -59,14 +59,16 @@ export function createWatch(parts: WatchParts): Watch {
     const { signal } = checkOptions('watch', options, WAIT);
     // A copy, because the encoder's buffer is pooled and a watch lasts long.
     const encoded = new Uint8Array(parts.encode('watch: the query', query));
-    return { [Symbol.asyncIterator]: () => answers(parts, encoded, signal) };
+    // A cancelled stream calls `return` while it waits for an answer that may never change.
+    const open = () => closable((end) => answers(parts, encoded, eitherSignal(signal, end)));
+    return { [Symbol.asyncIterator]: open };
   };
 }
 
 async function* answers(
   parts: WatchParts,
   query: Uint8Array,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): AsyncGenerator<unknown> {
   const { clock, closed, hold, decode } = parts;
   let last: Uint8Array | undefined;
@@ -75,13 +77,13 @@ async function* answers(
 
   for (;;) {
     const { index, answer } = held ?? { index: 0, answer: await parts.query(query, { signal }) };
-    signal?.throwIfAborted();
+    signal.throwIfAborted();
 
     if (last === undefined || compareBytes(answer, last) !== 0) {
       // A copy, because the caller may change the bytes that it gets.
       last = new Uint8Array(answer);
       yield decode(answer);
-      signal?.throwIfAborted();
+      signal.throwIfAborted();
     } else {
       const leftMs = Math.ceil(heldAtMs + POLL_MS - clock.monotonic());
       if (leftMs > 0) await sleep(clock, leftMs, eitherSignal(signal, closed));

@@ -46,6 +46,22 @@ describe.each(['the leader', 'a follower', 'a client'])('a watch on %s', (entran
     expect(await settle(ended, 1)).toBe(stop.signal.reason);
   });
 
+  it('ends when a stream that waits for its next answer is cancelled', async () => {
+    const { world, watcher, counts, write, settle } = await watching();
+    const answers = watcher.watch('x')[Symbol.asyncIterator]();
+    await settle(answers.next());
+    const waiting = answers.next();
+    await world.runFor(500);
+
+    await settle(answers.return!(), 1);
+    expect(await waiting).toEqual({ done: true, value: undefined });
+    await world.runFor(500);
+    counts.queries = 0;
+    await write({ x: 1 });
+    await world.runFor(500);
+    expect(counts.queries).toBe(0);
+  });
+
   it('rests although its query reads the time', async () => {
     const { world, watcher } = await watching();
     const { seen } = collect(watcher.watch('now'));
