@@ -2,14 +2,14 @@
 import { ManualClock } from '@ds/clock/memory';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { type Decision, RateLimiter } from '../../src/index.ts';
+import { type CallOptions, type Decision, RateLimiter } from '../../src/index.ts';
 
 type Awaitable<T> = T | Promise<T>;
 
 export interface Subject {
   readonly limiter: {
-    decide(key: string, cost?: number): Awaitable<Decision>;
-    peek(key: string, cost?: number): Awaitable<Decision>;
+    decide(key: string, cost?: number | CallOptions): Awaitable<Decision>;
+    peek(key: string, cost?: number | CallOptions): Awaitable<Decision>;
     refund(key: string, cost?: number): Awaitable<void>;
     penalize(key: string, cost?: number): Awaitable<void>;
     reset(key: string): Awaitable<void>;
@@ -70,6 +70,17 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect((await limiter.decide('a')).allowed).toBe(false);
       await limiter.reset('a');
       expect(await limiter.peek('a')).toMatchObject({ allowed: true, remaining: 3 });
+    });
+
+    it("a penalty counts in full under a limit that is far above the limiter's own", async () => {
+      const { limiter } = await create({ limit: 5, per: 'month' });
+      const limit = 10_000;
+      await limiter.decide('a', { limit, cost: 4_000 });
+      await limiter.penalize('a', 2_000);
+      expect((await limiter.peek('a', { limit })).remaining).toBe(4_000);
+      await limiter.penalize('a', 9_000);
+      await limiter.refund('a', 5_001);
+      expect((await limiter.peek('a', { limit })).remaining).toBe(1);
     });
 
     it('matches the reference model for random operations', async () => {
