@@ -2,14 +2,14 @@
  * Calls arbitrary limiters with a timeout, and validates their results.
  *
  * Invariant: every call settles within `timeoutMs`. A limiter that throws, rejects or times out
- * counts as unavailable, with a throttled warning. A result that is not a decision is a programming
- * error, and the request is not admitted.
+ * counts as unavailable, with a throttled warning. A result that is not a decision, and a request's
+ * limit that is out of range, are programming errors, and the request is not admitted.
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { argument, setOutageTimer } from '@ds/internal';
+import { argument, isErrorOf, setOutageTimer } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
-import type { CallOptions } from '../call-options.ts';
+import { type CallOptions, isCallOptions } from '../call-options.ts';
 import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 import { type Reservation, reserve, SEND_ANYWAY } from '../reservations.ts';
@@ -45,14 +45,14 @@ export class GuardedLimiter {
     try {
       answer = mayBeRefunded ? reserve(limiter, key, cost) : limiter.decide(key, cost as number);
     } catch (error) {
-      return this.#unavailable(error);
+      return this.#failed(error, cost);
     }
     if (typeof (answer as PromiseLike<Decision> | undefined)?.then !== 'function') {
       return this.#checked(answer as Decision);
     }
     return this.#withTimeout(answer as PromiseLike<Decision>).then(
       (decision) => this.#checked(decision),
-      (error) => this.#unavailable(error),
+      (error) => this.#failed(error, cost),
     );
   }
 
@@ -73,6 +73,12 @@ export class GuardedLimiter {
     } catch (error) {
       this.#unavailable(error);
     }
+  }
+
+  /** Only this package's limiters get the options of a call, and none reports an outage as a `RangeError`. */
+  #failed(error: unknown, call: number | CallOptions): undefined {
+    if (isCallOptions(call) && isErrorOf(error, RangeError)) throw error;
+    return this.#unavailable(error);
   }
 
   #checked(decision: Decision): Decision {

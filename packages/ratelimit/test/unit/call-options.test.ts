@@ -77,3 +77,16 @@ it('the middleware refuses a missing limit, and a limiter that would ignore it',
     "which the option 'limit' needs",
   );
 });
+
+it.each(['throws', 'rejects'])(
+  'a limit that is out of range fails the request, and is no outage, if the limiter %s',
+  async (how) => {
+    const limiter = new RateLimiter({ limit: 5, per: 'month' });
+    const decide = limiter.decide.bind(limiter);
+    const decideLater = async (...given: Parameters<typeof decide>) => decide(...given);
+    if (how === 'rejects') Object.assign(limiter, { decide: decideLater });
+    const options = { key, limit: () => 2_000_000, whenUnavailable: 'allow' } as const;
+    const serve = rateLimitFetch(() => new Response(), limiter, options);
+    await expect(serve(REQUEST)).rejects.toThrow('out of range');
+  },
+);
