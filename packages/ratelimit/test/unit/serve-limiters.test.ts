@@ -76,3 +76,19 @@ it('beyond 1,000 names, a node refuses further ones until some are idle', async 
   expect(await outcomes(many('later', 3), 1)).toEqual({ true: 3 });
   expect(await outcomes([busy], 10)).toEqual({ false: 1 });
 });
+
+it('a burst of calls that alternate between two limits takes a few round trips', async () => {
+  const { world, open } = await start();
+  const limiter = open('api');
+  const decisions = Promise.all(
+    Array.from({ length: 400 }, (_, nth) => limiter.decide('acme', { limit: nth % 2 ? 50 : 300 })),
+  );
+  await world.runFor(100);
+  expect(limiter.status().messagesSent).toBeLessThan(10);
+
+  const answers = await decisions;
+  const allowedOf = (parity: number) =>
+    answers.filter(({ allowed }, nth) => allowed && nth % 2 === parity).length;
+  expect(allowedOf(0)).toBe(200);
+  expect(allowedOf(1)).toBeLessThan(50);
+});
