@@ -6,8 +6,9 @@
  * one saga are sequential, so its highest number stands for all earlier ones, as in a client session
  * of Raft.
  *
- * A new round truncates the history, so its `started` event carries the most recent keys. The key of a
- * signal that went through the inbox is kept there, and is not carried.
+ * A new round truncates the history, so its `started` event carries the most recent keys. A signal with a
+ * caller's key goes through the inbox, which keeps that key, so it is not carried. A stored history may
+ * also have callers' keys that no inbox has, and those are.
  */
 import type { RunId } from './run-identity.ts';
 

@@ -148,7 +148,8 @@ it('a repeated start reports the run that first had its key', async () => {
 it('a receipt gets the key of its signal, or the id of its message', async () => {
   const { send, requests } = await worker();
   const keyed = { signal, idempotencyKey: 'k' };
-  expect(await send(keyed, coreOf(once))).toMatchObject({ signalKey: 'user:k' });
+  const hasKey = coreOf(once, { type: 'signalled', name: signal.name, key: 'user:k' });
+  expect(await send(keyed, hasKey)).toMatchObject({ signalKey: 'user:k' });
   await send({ signal }, coreOf(asFunction));
   const request = { ...keyed, start: startOf(asFunction) };
   const accepted = await requests.submit('s', request as never, { stream: 'r', writes: () => [] });
