@@ -15,6 +15,8 @@ export interface JobContext {
   readonly stages: readonly Stage[];
   readonly journal: Journal<unknown>;
   readonly sources: ReadonlyMap<string, Source>;
+  /** The names of the sources that must be read from the first message that they ever had. */
+  readonly wholeSources: readonly string[];
   readonly sinks: ReadonlyMap<string, Sink>;
   readonly deadLetters: Sink | undefined;
   readonly onDropped: (dropped: Dropped) => void;

@@ -51,6 +51,7 @@ sweepValidation(exported, {
         deadLetters: out,
         memoryBytes: 1_000,
         allowDroppedState: false,
+        acceptsTrimmedHistory: false,
         ...limits,
       },
     ],
