@@ -27,5 +27,8 @@ export function withMiddle<T>(
   return Object.freeze(copy);
 }
 
-/** For each array that `value` has returned, the list that it was read from (reconciler.ts). */
-export const listsOfArrays: WeakMap<object, object> = /* @__PURE__ */ new WeakMap();
+/**
+ * The lists, maps and nested groups that `value` has returned. Assigning one restores it (reconciler.ts).
+ * List items and map entries are recorded by `State.show` instead.
+ */
+export const returnedValues: WeakSet<object> = /* @__PURE__ */ new WeakSet();
