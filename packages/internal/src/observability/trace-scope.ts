@@ -5,6 +5,7 @@
  * inherits from the call that happened to start it. These functions choose that context explicitly.
  * They do nothing without a subscriber.
  */
+import { bindContext } from '../concurrency/async-context.ts';
 import { builtinModule } from '../host.ts';
 import { diagnosticsChannel } from './diagnostics.ts';
 import { type Operation, startOperation } from './operation.ts';
@@ -45,6 +46,16 @@ export function captureTraceScope(): TraceScope | undefined {
  */
 export function runUntraced<T>(work: () => T): T {
   return detachments.hasSubscribers ? detach({}, work) : work();
+}
+
+/**
+ * Binds a callback that outlives the call which registers it, such as a worker's handler. It keeps
+ * the application's values of that call's context, with or without a subscriber, and leaves its trace.
+ */
+export function bindUntraced<Args extends unknown[], Result>(
+  callback: (...args: Args) => Result,
+): (...args: Args) => Result {
+  return runUntraced(() => bindContext(callback));
 }
 
 /**

@@ -1,0 +1,44 @@
+/**
+ * Keeps a callback in the asynchronous context of the call that it was passed to.
+ *
+ * Applications keep a request's tenant, user or database transaction in an `AsyncLocalStorage`. A
+ * loop or timer that serves many callers inherits the context of whichever caller started it, so a
+ * callback that it calls would act for an unrelated request. Bind a callback when it is queued or
+ * registered. One that is called after an `await` of its own caller needs no binding.
+ *
+ * Nothing is bound on a host without `node:async_hooks`. Nor on workerd, which refuses to enter the
+ * context of another request.
+ */
+import { builtinModule, isWorkerd } from '../host.ts';
+
+interface Resource {
+  runInAsyncScope<Args extends unknown[], Result>(
+    callback: (...args: Args) => Result,
+    self: undefined,
+    ...args: Args
+  ): Result;
+  emitDestroy(): void;
+}
+
+interface AsyncHooks {
+  AsyncResource: new (type: string) => Resource;
+}
+
+/** Undefined until it is first needed. Null if nothing is bound on this host. */
+let hooks: AsyncHooks | null | undefined;
+
+/** Returns a function that calls `callback` in the current context. */
+export function bindContext<Args extends unknown[], Result>(
+  callback: (...args: Args) => Result,
+): (...args: Args) => Result {
+  if (hooks === undefined) {
+    hooks = isWorkerd() ? null : (builtinModule<AsyncHooks>('node:async_hooks') ?? null);
+  }
+  if (hooks === null) return callback;
+
+  // `AsyncResource.bind` also defines properties on the function, which costs several times as much.
+  const resource = new hooks.AsyncResource('ds:callback');
+  // Its context stays usable. Without this, Jest would report the resource as an open handle.
+  resource.emitDestroy();
+  return (...args) => resource.runInAsyncScope(callback, undefined, ...args);
+}
