@@ -68,7 +68,7 @@ class Call implements Task {
     else this.#startObserved(this.operation);
   }
 
-  /** Each attempt enters the scope again, because the queue starts it in another call's context. */
+  /** Each attempt enters the operation's scope, which the caller's own context lies outside. */
   #startObserved(operation: RunningOperation): void {
     operation.run(() => this.#start(this));
   }

@@ -5,6 +5,7 @@
  * none of them waits for anything. The queue only affects performance: a transaction that makes no
  * call for a few microtasks loses its turn and continues concurrently with the next.
  */
+import { bindContext } from '@ds/internal';
 import { RESOLVED } from './execution.ts';
 
 export interface Task {
@@ -18,9 +19,10 @@ export interface Task {
 const MAX_IDLE_TURNS = 12;
 
 export class StartQueue {
-  #waiting: Task[] = [];
+  /** Each starts one task, in the async context of its caller and not in that of the polling loop. */
+  #waiting: (() => void)[] = [];
   /** The tasks before `#waiting`, in reverse order. */
-  #next: Task[] = [];
+  #next: (() => void)[] = [];
   #current: Task | undefined;
   #progress = 0;
   #idle = 0;
@@ -32,7 +34,7 @@ export class StartQueue {
       this.#start(task);
       return;
     }
-    this.#waiting.push(task);
+    this.#waiting.push(bindContext(() => this.#start(task)));
     if (this.#isPolling) return;
     this.#isPolling = true;
     this.#idle = 0;
@@ -53,13 +55,13 @@ export class StartQueue {
       if (this.#next.length === 0) {
         [this.#next, this.#waiting] = [this.#waiting.reverse(), this.#next];
       }
-      const task = this.#next.pop();
-      if (task === undefined) {
+      const start = this.#next.pop();
+      if (start === undefined) {
         this.#isPolling = false;
         this.#current = undefined;
         return;
       }
-      this.#start(task);
+      start();
     }
     void RESOLVED.then(this.#poll);
   };
