@@ -16,7 +16,7 @@
  * Invariants: writes are applied in call order; the queue is empty unless there is an obstacle.
  * Cost: one comparison for a write that need not wait.
  */
-import { offAbort, onAbort } from '@ds/internal';
+import { bindContext, offAbort, onAbort } from '@ds/internal';
 import { StorageError } from '../errors.ts';
 import type { Batch, WriteOptions } from '../key-value-store.ts';
 import { isDeletion } from './deletion.ts';
@@ -120,7 +120,7 @@ export class WriteQueue {
    */
   writeInTurn(prepare: () => Batch, options: ApplyOptions): Promise<void> {
     if (this.#obstacle === undefined) return this.write(prepare(), options);
-    return this.#enqueue('transaction', prepare, options);
+    return this.#enqueue('transaction', bindContext(prepare), options);
   }
 
   /** Runs a bulk load in its turn. Later writes wait for its end. `signal` cancels the wait. */
@@ -132,11 +132,11 @@ export class WriteQueue {
       this.#hide();
       this.#waiting.push({
         kind: 'load',
-        run: () => {
+        run: bindContext(() => {
           offAbort(signal, abort);
           // After an abort the caller has its answer already.
           return signal.aborted ? Promise.resolve(0) : load();
-        },
+        }),
         resolve,
         reject: (error) => {
           offAbort(signal, abort);
