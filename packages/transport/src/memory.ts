@@ -11,13 +11,13 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  bindUntraced,
   CLOCK,
   callable,
   checkOptions,
   type Fields,
   number,
   positive,
-  runUntraced,
   SharedTimer,
 } from '@ds/internal';
 import { ChannelTable, checkNodeId, type HandlerErrorListener } from './channel-table.ts';
@@ -177,6 +177,8 @@ interface Burst {
 class Inbox {
   readonly #clock: Clock;
   readonly #latencyMs: number;
+  /** A burst's timer inherits the async context of its first sender, and delivers the messages of all. */
+  readonly #onTimer = bindUntraced((burst: Burst) => this.#deliverUpTo(burst));
   /** The ends of the list of undelivered bursts. */
   #oldest: Burst | undefined;
   #newest: Burst | undefined;
@@ -204,10 +206,7 @@ class Inbox {
 
   /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
-    // The timer inherits the trace context of whoever sent the burst's first message. Leave that
-    // trace, because the other messages have nothing to do with it.
-    const fire = (): void => runUntraced(() => this.#deliverUpTo(burst));
-    const timer = new SharedTimer(this.#clock, this.#latencyMs, fire);
+    const timer = new SharedTimer(this.#clock, this.#latencyMs, () => this.#onTimer(burst));
     const burst: Burst = { envelopes: [], timer, sequence: this.#sequence++, next: undefined };
     if (this.#newest === undefined) this.#oldest = burst;
     else this.#newest.next = burst;

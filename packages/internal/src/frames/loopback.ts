@@ -1,3 +1,4 @@
+import { bindContext } from '../concurrency/async-context.ts';
 import { copyWireData } from '../encoding/wire-data.ts';
 
 interface Timer {
@@ -23,6 +24,8 @@ interface Envelope {
  */
 export class Loopback {
   readonly #options: LoopbackOptions;
+  /** The timer inherits the async context of one sender, and delivers the messages of all. */
+  readonly #onTimer = bindContext(() => this.#deliver());
   #queue: Envelope[] = [];
   #queuedBytes = 0;
   #timer: Timer | undefined;
@@ -40,7 +43,7 @@ export class Loopback {
     }
     this.#queue.push({ channel, message: copyWireData(message), bytes });
     this.#queuedBytes += bytes;
-    this.#timer ??= this.#options.clock.setTimer(0, () => this.#deliver());
+    this.#timer ??= this.#options.clock.setTimer(0, this.#onTimer);
     return 'queued';
   }
 
