@@ -24,17 +24,14 @@ interface AsyncHooks {
   AsyncResource: new (type: string) => Resource;
 }
 
-/** Undefined until it is first needed. Null if nothing is bound on this host. */
-let hooks: AsyncHooks | null | undefined;
+let hooks: AsyncHooks | undefined;
 
 /** Returns a function that calls `callback` in the current context. */
 export function bindContext<Args extends unknown[], Result>(
   callback: (...args: Args) => Result,
 ): (...args: Args) => Result {
-  if (hooks === undefined) {
-    hooks = isWorkerd() ? null : (builtinModule<AsyncHooks>('node:async_hooks') ?? null);
-  }
-  if (hooks === null) return callback;
+  hooks ??= builtinModule<AsyncHooks>('node:async_hooks');
+  if (hooks === undefined || isWorkerd()) return callback;
 
   // `AsyncResource.bind` also defines properties on the function, which costs several times as much.
   const resource = new hooks.AsyncResource('ds:callback');
