@@ -55,7 +55,7 @@ export function createHost(machine = new Machine()): ManualHost {
       parts.unshift(part);
       return part;
     },
-    async drive(work) {
+    async drive<T>(work: T): Promise<Awaited<T>> {
       let isSettled = false;
       void Promise.allSettled([work]).then(() => (isSettled = true));
       for (let steps = 0; !isSettled; steps += 1) await manual.run(steps < 20 ? 1 : steps);

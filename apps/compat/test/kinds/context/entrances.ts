@@ -24,7 +24,7 @@ import { openSagas, saga } from '@ds/saga';
 import { openBtreeStore } from '@ds/storage-btree';
 import { Requests } from '@ds/transport';
 import { openThreadTransport, ThreadRelay } from '@ds/transport/threads';
-import { openTransactions } from '@ds/txn';
+import { openTransactions, type Transactions } from '@ds/txn';
 import type { Host } from '../../short-lives/lives.ts';
 
 /** Records the context that it is called in. */
@@ -57,11 +57,12 @@ const slowly = ({ clock }: Host, probe: Probe) => {
 };
 
 /** Like `slowly`, but its first attempt fails. */
-function flaky(host: Host, probe: Probe): () => Promise<void> {
+function flaky(host: Host, probe: Probe): () => Promise<number> {
   let attempts = 0;
   return async () => {
     await slowly(host, probe)();
     if (attempts++ === 0) throw new Error('try again');
+    return 1;
   };
 }
 
@@ -131,7 +132,7 @@ const roomRows = (backend: 'store' | 'journal'): Record<string, Entrance> => ({
   ),
 });
 
-function transactionRow(open: (host: Host) => ReturnType<typeof openTransactions>): Entrance {
+function transactionRow(open: (host: Host) => Promise<Transactions<'json'>>): Entrance {
   return row('txn/src/transactions.ts', async (host) => {
     const db = host.own(await open(host));
     return (name, own) =>
