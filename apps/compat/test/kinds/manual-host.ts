@@ -22,17 +22,17 @@ export interface ManualHost extends Host {
 
 /** What outlives a process. */
 export class Machine {
-  readonly fileSystem = new MemoryFileSystem();
-  readonly stores = new Map<string, MemoryStore>();
-  readonly random = seededRandom(1);
-  wallMs = Date.UTC(2027, 0);
+  readonly fileSystem: MemoryFileSystem = new MemoryFileSystem();
+  readonly stores: Map<string, MemoryStore> = new Map();
+  readonly random: () => number = seededRandom(1);
+  wallMs: number = Date.UTC(2027, 0);
 
   constructor() {
     this.fileSystem.mkdir(DIRECTORY);
   }
 }
 
-export function createHost(machine = new Machine()): ManualHost {
+export function createHost(machine: Machine = new Machine()): ManualHost {
   const { stores, random, wallMs } = machine;
   const manual = new ManualClock({ wallMs });
   const clock: Clock = {
