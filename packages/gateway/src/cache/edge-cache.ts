@@ -1,7 +1,8 @@
 /** Assembles the response cache of one gateway. It outlives reloads of the settings. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { systemClock } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
+import { SuspendAwareClock } from '@ds/clock/internal';
 import { checkOptions, integer } from '@ds/internal';
 import { type ObjectStore, openDirectoryObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
@@ -41,6 +42,16 @@ export interface EdgeCache {
 
 const MIB = 2 ** 20;
 
+/** A response also ages while the host is suspended. */
+function countingSuspends(clock: Clock): Clock {
+  const elapsed = new SuspendAwareClock(clock);
+  return {
+    now: () => clock.now(),
+    monotonic: () => elapsed.monotonic(),
+    setTimer: (delayMs, fire) => clock.setTimer(delayMs, fire),
+  };
+}
+
 export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
   const { self, transport, settings, onProblem } = context;
   const { objects: given, clock = systemClock } = context.options ?? {};
@@ -54,7 +65,8 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
   const hasObjects = given !== undefined || directory !== undefined;
   const large = hasObjects ? new LargeBodies({ objects, self, clock, onProblem }) : undefined;
   await large?.start();
-  const store = new ResponseStore({ clock, maxMemoryBytes, maxObjectBytes });
+  const ageClock = countingSuspends(clock);
+  const store = new ResponseStore({ clock: ageClock, maxMemoryBytes, maxObjectBytes });
   const gateways = (): string[] => Object.keys(settings().gateways);
   const caches = new Map<string, RouteCache>();
   let isClosed = false;
@@ -64,12 +76,13 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
     clock,
     gateways,
     random: Math.random,
-    doubt: (untilMs) => store.doubt(untilMs),
+    // The log keeps the plain clock, because an uptime that is too long would make peers doubt too little.
+    doubt: (untilMs) => store.doubt(untilMs - clock.monotonic() + ageClock.monotonic()),
     apply: (purge) => store.purge(purge),
   });
   const parts: CacheParts = {
     store,
-    clock,
+    clock: ageClock,
     invalidate: (purge) => log.append(purge),
     space: {
       large,
