@@ -10,6 +10,7 @@
  */
 import { Cache } from '@ds/cache';
 import { type Clock, deadline } from '@ds/clock';
+import { SuspendAwareClock } from '@ds/clock/internal';
 import { argument, arrayOf, integer, number, onAbort, positive, text } from '@ds/internal';
 import type { LeaderCall } from './leader-call-grants.ts';
 
@@ -45,6 +46,8 @@ const TEXTS = arrayOf(text);
 export class CacheServer {
   readonly #epoch: string;
   readonly #clock: Clock;
+  /** The clock of TTLs, which also pass while the host is suspended. */
+  readonly #expiryClock: SuspendAwareClock;
   readonly #values: Cache<string, Value>;
   readonly #claims = new Map<string, Claim>();
   readonly #pollers = new Set<() => void>();
@@ -57,6 +60,7 @@ export class CacheServer {
   constructor(clock: Clock, random: () => number) {
     this.#epoch = random().toString(36);
     this.#clock = clock;
+    this.#expiryClock = new SuspendAwareClock(clock);
     this.#values = new Cache<string, Value>({
       clock,
       random,
@@ -119,7 +123,7 @@ export class CacheServer {
   #find(key: string, staleMs: number): FoundValue | null {
     const value = this.#values.get(key);
     if (value === undefined) return null;
-    const remainingMs = value.freshUntilMs - this.#clock.monotonic();
+    const remainingMs = value.freshUntilMs - this.#expiryClock.monotonic();
     return remainingMs + staleMs > 0 ? [value.text, remainingMs, value.tags] : null;
   }
 
@@ -147,7 +151,7 @@ export class CacheServer {
     const staleMs = argument('staleMs', given[2], number(0));
     const value = {
       text: argument('the value', given[0], text),
-      freshUntilMs: this.#clock.monotonic() + ttlMs,
+      freshUntilMs: this.#expiryClock.monotonic() + ttlMs,
       tags: argument('the tags', given[3], TEXTS),
     };
     this.#claims.delete(key);

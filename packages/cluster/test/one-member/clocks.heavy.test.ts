@@ -55,6 +55,20 @@ it('a delay and a TTL that begin right after a suspend last as long as they shou
   expect([runs, await network.run(store.get('k'))]).toEqual([1, undefined]);
 });
 
+it("a store's TTL passes while all members are suspended", async () => {
+  await using network = new Network(['a']);
+  const { world } = network;
+  await network.started();
+  const store = await network.run(network.at('a').store('s', { topology: 'single' }));
+  await network.run(store.put('session', 'open', { ttlMs: HOUR_MS }));
+  for (const expected of [expect.anything(), undefined]) {
+    world.suspend('a');
+    await world.runFor(0.6 * HOUR_MS);
+    world.resume('a');
+    expect(await network.run(store.get('session'))).toEqual(expected);
+  }
+});
+
 it('jobs that wait for the time keep the data of their call, and close commits them', async () => {
   await using network = new Network(THREE);
   const { world } = network;
