@@ -1,10 +1,13 @@
 /**
  * The rate limits that the gateways share. A hash ring assigns each caller's token bucket to one
  * gateway, which leases tokens to the others.
+ *
+ * The ring does not change when that owner is unreachable. Refusing its callers would turn the loss of
+ * one gateway into an outage, so the other gateways divide one limit among themselves instead.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { HashRing } from '@ds/hashring';
-import type { AsyncLimiter, Decision } from '@ds/ratelimit';
+import { type AsyncLimiter, type Decision, RateLimiter } from '@ds/ratelimit';
 import { DistributedLimiter, type LimiterService, serveLimiters } from '@ds/ratelimit/distributed';
 import type { Transport } from '@ds/transport';
 import type { Plan, Settings } from '../settings/settings.ts';
@@ -16,6 +19,20 @@ import type { Plan, Settings } from '../settings/settings.ts';
 class PlanLimiter extends DistributedLimiter {
   bucket: Omit<Plan, 'priority'> | undefined;
   successor: PlanLimiter | undefined;
+  #share: { readonly gateways: number; readonly limiter: RateLimiter } | undefined;
+
+  /** The limiter of a gateway that is one of `gateways` which cannot reach the caller's owner. */
+  shareOf(gateways: number): RateLimiter {
+    if (this.#share?.gateways !== gateways) {
+      const { limit, burst = limit } = this.bucket!;
+      const shared = (tokens: number): number => Math.max(1, Math.floor(tokens / gateways));
+      // Tokens are whole numbers, so the window makes up for the rounding.
+      const windowMs = (this.policy.windowMs * shared(limit) * gateways) / limit;
+      const limiter = new RateLimiter({ limit: shared(limit), burst: shared(burst), windowMs });
+      this.#share = { gateways, limiter };
+    }
+    return this.#share.limiter;
+  }
 
   override decide(...call: Parameters<DistributedLimiter['decide']>): Decision | Promise<Decision> {
     const decision = super.decide(...call);
@@ -32,19 +49,25 @@ const onProblem = (): void => {};
 
 export class Limits {
   readonly #transport: Transport;
+  readonly #isActivePassive: boolean;
   #ring: HashRing | undefined;
   /** Keeps the buckets that this gateway owns while a reload replaces their plan's limiter. */
   #service: LimiterService | undefined;
+  /** How many gateways may serve a caller without its owner. */
+  #otherGateways = 1;
   #limiters: ReadonlyMap<string, PlanLimiter> = new Map();
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, { isActivePassive }: { readonly isActivePassive: boolean }) {
     this.#transport = transport;
+    this.#isActivePassive = isActivePassive;
   }
 
   /** Returns the limiters by plan. Callers keep their usage unless their plan's period changes. */
   configure({ gateways, plans = {} }: Settings): ReadonlyMap<string, AsyncLimiter> {
     // The epoch is constant, because gateways that restart or reload cannot agree on another one.
-    this.#ring = new HashRing({ epoch: 1, nodes: Object.keys(gateways) });
+    const nodes = Object.keys(gateways);
+    this.#ring = new HashRing({ epoch: 1, nodes });
+    this.#otherGateways = this.#isActivePassive ? 1 : Math.max(1, nodes.length - 1);
     this.#service ??= serveLimiters({
       transport: this.#transport,
       view: () => this.#ring,
@@ -72,13 +95,20 @@ export class Limits {
     void old?.close();
     const ownerOf = (caller: string) => this.#ring!.ownerOf(caller);
     const transport = this.#transport;
-    const limiter = new PlanLimiter({
+    const share = (): RateLimiter => limiter.shareOf(this.#otherGateways);
+    const limiter: PlanLimiter = new PlanLimiter({
       ...bucket,
       name,
       transport,
       ownerOf,
       onProblem,
-      whenUnavailable: 'local',
+      whenUnavailable: {
+        get policy() {
+          return share().policy;
+        },
+        decide: (caller, cost) => share().decide(caller, cost),
+        peek: (caller, cost) => share().peek(caller, cost),
+      },
     });
     limiter.bucket = bucket;
     if (old) old.successor = limiter;
