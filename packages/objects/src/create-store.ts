@@ -14,6 +14,7 @@ import type {
   StoredObject,
   VersionCondition,
 } from './object-store.ts';
+import { markSpent, spend } from './spent-streams.ts';
 import { Upload } from './upload.ts';
 import { BODY, CALL, COPY, DELETE, GET, KEY, LIST, MAX_PAGE_ENTRIES, PUT } from './validate.ts';
 
@@ -108,6 +109,7 @@ export class Lifetime {
     let isDone = false;
     const finish = (): IteratorResult<Uint8Array> => {
       isDone = true;
+      markSpent(body);
       release();
       if (opened.release) this.#dropped.unregister(body);
       return { done: true, value: undefined };
@@ -157,6 +159,7 @@ export function createStore(backend: Backend, lifetime: Lifetime = new Lifetime(
       const { contentType = DEFAULT_CONTENT_TYPE } = given;
       const metadata = { ...given.metadata };
       const signal = eitherSignal(given.signal, lifetime.signal);
+      spend(body);
       const upload = new Upload(body, given, signal, backend.usesMd5);
       try {
         const call = { condition: given.if, contentType, metadata, signal };

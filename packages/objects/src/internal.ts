@@ -1,3 +1,4 @@
 /** What other `@ds` packages need from this one. It may change in any release. */
 
 export { type ListAllOptions, listAll } from './listing.ts';
+export { spend } from './spent-streams.ts';

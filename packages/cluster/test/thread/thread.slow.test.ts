@@ -168,6 +168,9 @@ it('a member on a thread has the calls of a member', async () => {
   await files.put('file', pieces, { annotation: () => 'late' });
   const file = await files.get('file', { start: 299_999 });
   expect([await file!.text(), file!.annotation]).toEqual(['aend', 'late']);
+  const stream = ['text'].values();
+  await files.put('once', stream);
+  await expect(files.put('once', stream)).rejects.toThrow('already read');
   expect(files.status()).toMatchObject({ self: 'a', repairError: undefined });
 
   const channel = cluster.transport.channel('chat', String);

@@ -39,6 +39,9 @@ export function objectsBridge(
       if (!isStream || (pieces !== body && !returnsAnnotation)) {
         return call('put', [key, trimmed(body)], options);
       }
+      // The store sees a new stream for each call, so only this side can tell one that was read.
+      const { spend } = await import('@ds/objects/internal');
+      spend(body);
       let failure: { readonly error: unknown } | undefined;
       const stream = calls.offer(async function* () {
         try {
