@@ -5,7 +5,15 @@
  * because a crash can fall between its effect and the checkpoint. `update` commits atomically with
  * the checkpoint, so its writes take effect exactly once.
  */
-import { argument, callable, checkOptions, object, required, signal } from '@ds/internal';
+import {
+  argument,
+  callable,
+  checkOptions,
+  checkSelection,
+  object,
+  required,
+  signal,
+} from '@ds/internal';
 import type { Journal, JournalRecord } from './journal.ts';
 import { categoryName, shortWord } from './validate.ts';
 
@@ -14,7 +22,7 @@ export interface FollowOptions<Tx> {
   /** The name of the checkpoint, 1 to 128 bytes. Only one consumer may use a name at a time. */
   readonly name: string;
   /** The category to read. @default all records */
-  readonly category?: string | undefined;
+  readonly category?: string;
   /**
    * Processes one record, at least once, for example by calling a service. Calls are sequential.
    */
@@ -46,6 +54,7 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     update: callable,
     signal,
   }) as FollowOptions<Tx>;
+  checkSelection('follow', options, 'category');
   const { name, category, handle, update, signal: ending } = given;
   if ((handle === undefined) === (update === undefined)) {
     throw new TypeError('follow: pass either handle or update, not both or neither');
@@ -56,7 +65,8 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     from = to;
   };
   const after = from === 0 ? undefined : from;
-  for await (const page of journal.read({ category, after, follow: true, signal: ending })) {
+  const scope = category !== undefined && { category };
+  for await (const page of journal.read({ ...scope, after, follow: true, signal: ending })) {
     const last = page[page.length - 1]!.position;
     if (update !== undefined) await move(last, (own) => update(own, page));
     else await handleAll(page, handle!, move, ending);

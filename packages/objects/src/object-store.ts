@@ -143,7 +143,7 @@ export interface DeleteOptions extends CallOptions {
 /** Options of {@link ObjectStore.list}. */
 export interface ListOptions extends CallOptions {
   /** Lists only keys that start with this. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
   /** Keys that contain it after `prefix` are rolled up into `prefixes`, like directories. */
   readonly delimiter?: string | undefined;
   /** Lists only keys and prefixes greater than this. */

@@ -4,7 +4,15 @@
  * Invariant: the index holds the effect of exactly the records up to its checkpoint, because each
  * batch of changes includes its last position. The journal may be in any store or on another machine.
  */
-import { argument, callable, checkOptions, name, object, required } from '@ds/internal';
+import {
+  argument,
+  callable,
+  checkOptions,
+  checkSelection,
+  name,
+  object,
+  required,
+} from '@ds/internal';
 import type { Journal, JournalRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { borrow, commitWrites } from '../commit.ts';
@@ -31,7 +39,7 @@ export interface FollowJournalOptions<Value, Id = string>
    * The category to read.
    * @default all records
    */
-  readonly category?: string | undefined;
+  readonly category?: string;
   /** Registers a consumer of this name, so that retention keeps the records not yet indexed. */
   readonly consumer?: string | undefined;
 }
@@ -68,6 +76,7 @@ export async function followJournal<Value, Id = string>(
     category: name,
     consumer: name,
   });
+  checkSelection('followJournal', options, 'category');
   const index = given.into as AnyIndex;
   await index.asFollower(() => new JournalFollower(journal, index, given).run());
 }
@@ -135,7 +144,8 @@ export class JournalFollower {
 
   async #consume(follow: boolean): Promise<void> {
     const { category, map, onInvalid, signal } = this.#options;
-    const pages = this.#journal.read({ category, after: this.#position, follow, signal });
+    const scope = category !== undefined && { category };
+    const pages = this.#journal.read({ ...scope, after: this.#position, follow, signal });
     for await (const page of pages) {
       for (let first = 0; first < page.length; first += BATCH_RECORDS) {
         const batch = page.slice(first, first + BATCH_RECORDS);
