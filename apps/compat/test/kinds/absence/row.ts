@@ -1,0 +1,41 @@
+/** One call with something left out, and what must come of it. */
+
+export interface Scene {
+  /** Makes the call with an `undefined`, an empty list or a callback that returns nothing. */
+  call(): unknown;
+  /** Reads the data that the call could destroy. */
+  stored?(): unknown;
+}
+
+export type Row = {
+  /** The files below `packages` that declare the option, if the row is about one. */
+  readonly declaredIn?: readonly string[];
+  arrange(): Scene | Promise<Scene>;
+} & ({ readonly refusal: RegExp } | { readonly result: unknown });
+
+export type Rows = Readonly<Record<string, Row>>;
+
+/** Stands for a lookup that found nothing, where the types require a value. */
+export const MISSING = undefined as never;
+
+/** A callback whose author forgot its `return`. */
+export const returnsNothing = (): never => MISSING;
+
+export function refused(refusal: RegExp, arrange: Row['arrange'], ...declaredIn: string[]): Row {
+  return { refusal, arrange, declaredIn };
+}
+
+export function gives(result: unknown, arrange: Row['arrange'], ...declaredIn: string[]): Row {
+  return { result, arrange, declaredIn };
+}
+
+/** Returns a function that makes the scene of one call on what `open` creates. */
+export function on<Subject>(
+  open: () => Subject | Promise<Subject>,
+  stored?: (subject: Subject) => unknown,
+): (call: (subject: Subject) => unknown) => Row['arrange'] {
+  return (call) => async () => {
+    const subject = await open();
+    return { call: () => call(subject), stored: () => stored?.(subject) };
+  };
+}
