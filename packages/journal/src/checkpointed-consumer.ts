@@ -10,10 +10,12 @@ import {
   callable,
   checkOptions,
   checkSelection,
+  flag,
   object,
   required,
   signal,
 } from '@ds/internal';
+import { JournalError } from './errors.ts';
 import type { Journal, JournalRecord } from './journal.ts';
 import { categoryName, shortWord } from './validate.ts';
 
@@ -32,6 +34,12 @@ export interface FollowOptions<Tx> {
    * of `append`. Each record takes effect exactly once.
    */
   readonly update?: ((own: Tx, records: readonly JournalRecord[]) => void) | undefined;
+  /**
+   * Lets a new consumer with `update` start at the oldest retained record, as one with `handle` does.
+   * Otherwise it rejects with `JOURNAL_REMOVED` if retention has removed any.
+   * @default false
+   */
+  readonly acceptsTrimmedHistory?: boolean | undefined;
   /** Stops the consumer, which rejects with `signal.reason`. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -52,6 +60,7 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     category: categoryName,
     handle: callable,
     update: callable,
+    acceptsTrimmedHistory: flag,
     signal,
   }) as FollowOptions<Tx>;
   checkSelection('follow', options, 'category');
@@ -64,12 +73,20 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     if (to !== from) await journal.moveCheckpoint(name, { from, to, category }, { with: run });
     from = to;
   };
-  const after = from === 0 ? undefined : from;
+  // To the journal, 0 means every record, and undefined those that are left.
+  const needsAll = update !== undefined && !given.acceptsTrimmedHistory;
+  const after = from === 0 && !needsAll ? undefined : from;
   const scope = category !== undefined && { category };
-  for await (const page of journal.read({ ...scope, after, follow: true, signal: ending })) {
-    const last = page[page.length - 1]!.position;
-    if (update !== undefined) await move(last, (own) => update(own, page));
-    else await handleAll(page, handle!, move, ending);
+  try {
+    for await (const page of journal.read({ ...scope, after, follow: true, signal: ending })) {
+      const last = page[page.length - 1]!.position;
+      if (update !== undefined) await move(last, (own) => update(own, page));
+      else await handleAll(page, handle!, move, ending);
+    }
+  } catch (cause) {
+    if (!needsAll || from > 0 || Object(cause).code !== 'JOURNAL_REMOVED') throw cause;
+    const message = `retention has removed records that the new consumer '${name}' has not read, so its data would be incomplete; to start at the oldest retained record, pass acceptsTrimmedHistory: true`;
+    throw new JournalError('JOURNAL_REMOVED', message, { cause });
   }
   throw new Error('follow: the journal ended a live read unexpectedly');
 }

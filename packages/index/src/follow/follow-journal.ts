@@ -9,11 +9,12 @@ import {
   callable,
   checkOptions,
   checkSelection,
+  flag,
   name,
   object,
   required,
 } from '@ds/internal';
-import type { Journal, JournalRecord } from '@ds/journal';
+import { type Journal, JournalError, type JournalRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { borrow, commitWrites } from '../commit.ts';
 import { decodeJson, encodeJson, SPACE } from '../encoding.ts';
@@ -42,6 +43,12 @@ export interface FollowJournalOptions<Value, Id = string>
   readonly category?: string;
   /** Registers a consumer of this name, so that retention keeps the records not yet indexed. */
   readonly consumer?: string | undefined;
+  /**
+   * Lets a new index start at the oldest retained record. Otherwise the follower rejects with
+   * `JOURNAL_REMOVED` if retention has removed any.
+   * @default false
+   */
+  readonly acceptsTrimmedHistory?: boolean | undefined;
 }
 
 type Source = Pick<Journal<never>, 'read' | 'checkpoint' | 'moveCheckpoint'>;
@@ -75,6 +82,7 @@ export async function followJournal<Value, Id = string>(
     map: required(callable),
     category: name,
     consumer: name,
+    acceptsTrimmedHistory: flag,
   });
   checkSelection('followJournal', options, 'category');
   const index = given.into as AnyIndex;
@@ -92,6 +100,8 @@ export class JournalFollower {
     this.#journal = journal;
     this.#index = index;
     this.#options = options;
+    // To the journal, 0 means every record, and undefined those that are left.
+    this.#position = options.acceptsTrimmedHistory ? undefined : 0;
   }
 
   async run(): Promise<void> {
@@ -99,9 +109,15 @@ export class JournalFollower {
     signal?.throwIfAborted();
     const stored = this.#index.store.get(this.#index.keys.of(SPACE.journal));
     if (stored !== undefined) await this.#resume(decodeJson(stored));
-    await this.#consume(false);
-    onCurrent?.();
-    if (!once) await this.#consume(true);
+    try {
+      await this.#consume(false);
+      onCurrent?.();
+      if (!once) await this.#consume(true);
+    } catch (cause) {
+      if (this.#position !== 0 || Object(cause).code !== 'JOURNAL_REMOVED') throw cause;
+      const message = `retention has removed records that the new index '${this.#index.name}' has not read, so it would be incomplete; to build it from the remaining records, pass acceptsTrimmedHistory: true`;
+      throw new JournalError('JOURNAL_REMOVED', message, { cause });
+    }
   }
 
   /** Commits the changes of a batch together with its checkpoint. */

@@ -64,7 +64,13 @@ sweepValidation(
     followJournal: {
       ...call(async () => [
         await openJournal({ store: new MemoryStore() }),
-        { ...(await follower()), map: () => [], category: 'c', consumer: 'c' },
+        {
+          ...(await follower()),
+          map: () => [],
+          category: 'c',
+          consumer: 'c',
+          acceptsTrimmedHistory: true,
+        },
       ]),
       call: catchingUp(main.followJournal),
     },

@@ -4,10 +4,14 @@
  */
 import { openBroker, type Topic } from '@ds/broker';
 import { aggregate, openEventStore, projection } from '@ds/eventstore';
-import { openJournal } from '@ds/journal';
+import { follow, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { type JobOptions, openJob, Pipeline } from '@ds/streams';
 import { onTestFinished } from 'vitest';
+// @boundaries-ignore the index has no other test in this app
+import { followJournal } from '../../../../../packages/index/src/index.ts';
+// @boundaries-ignore as above
+import { openTextIndex } from '../../../../../packages/index/src/text/text-index.ts';
 
 export interface Consent {
   readonly acceptsTrimmedHistory?: true;
@@ -71,6 +75,28 @@ function readModel(inline: boolean): History {
   };
 }
 
+function journalIndex(scope: { readonly category?: string }): History {
+  return {
+    declaredIn: 'index/src/follow/follow-journal.ts',
+    code: 'JOURNAL_REMOVED',
+    async prepare(isTrimmed) {
+      const { journal } = await counterEvents(isTrimmed);
+      const store = new MemoryStore();
+      const into = await openTextIndex({ store, name: 'events', fields: { body: 1 } });
+      return async (consent) => {
+        await followJournal(journal, {
+          into,
+          ...scope,
+          once: true,
+          map: ({ type }) => [{ type: 'put', id: type, value: { body: 'event' } }],
+          ...consent,
+        });
+        return into.search('event').total;
+      };
+    },
+  };
+}
+
 /** Each of the topics `all` and `cut` gets the three records, and retention applies to `cut`. */
 async function topics(isTrimmed: boolean) {
   const journal = await newJournal();
@@ -127,6 +153,8 @@ export const HISTORIES: Readonly<Record<string, History>> = {
       return async () => (await events.load(counter, '1', { version: 3 })).state;
     },
   },
+  'an index of a category': journalIndex({ category: 'counter' }),
+  'an index of a whole journal': journalIndex({}),
   "a job's table": streamJob((pipeline) => {
     pipeline
       .stream('all')
@@ -148,6 +176,29 @@ export const HISTORIES: Readonly<Record<string, History>> = {
       .count()
       .to('out');
   }),
+  'the data that a consumer of a journal updates': {
+    declaredIn: 'journal/src/checkpointed-consumer.ts',
+    code: 'JOURNAL_REMOVED',
+    async prepare(isTrimmed) {
+      const { journal } = await counterEvents(isTrimmed);
+      return async (consent) => {
+        const stop = new AbortController();
+        let count = 0;
+        const following = follow(journal, {
+          name: 'total',
+          category: 'counter',
+          signal: stop.signal,
+          update(_, records) {
+            count += records.length;
+            if (records.at(-1)?.type === 'c') stop.abort();
+          },
+          ...consent,
+        });
+        await following.catch(() => stop.signal.aborted || following);
+        return count;
+      };
+    },
+  },
   'a read of a journal from its start': {
     code: 'JOURNAL_REMOVED',
     async prepare(isTrimmed) {
