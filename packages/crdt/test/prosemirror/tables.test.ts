@@ -212,6 +212,27 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(sorted(merged(ann, ben))).toBe(sorted(expected));
   });
 
+  it('a vacant cell that two users store has the attributes of both', async () => {
+    const [ann, ben] = await open(replicas);
+    addColour(ann);
+    addNib(ben);
+    sync(ann, ben);
+    ann.at(2, 1, tables.setCellAttr('colwidth', [80]));
+    ben.at(2, 1, 'red');
+    sync(ann, ben);
+    const shown = () => ann.document.value.body[0]!.children[2]!.children[1]!.attrs;
+    expect(shown()).toEqual({ colwidth: [80] });
+
+    // This stores the two cells as one.
+    ann.at(3, 0, tables.addRowAfter);
+    expect(shown()).toEqual({ colwidth: [80] });
+    ann.undo();
+    ann.document.change(({ body }) => {
+      body.at(0).children.at(2).children.at(1).attrs.delete('colwidth');
+    });
+    expect(shown()).toEqual({});
+  });
+
   it('typing stays in a line that an import merges into another cell', async () => {
     const [ann, ben] = await open(replicas);
     const [copy] = await open();

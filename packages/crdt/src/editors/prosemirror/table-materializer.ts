@@ -32,7 +32,7 @@ export class TableMaterializer {
   store(table: Entry): void {
     for (const row of table.children) {
       const record = this.#storeBlock(row, table.record as Item);
-      for (const cell of row.children) this.#storeSpans(cell, this.#storeTree(cell, record));
+      for (const cell of row.children) this.#storeAttributes(cell, this.#storeTree(cell, record));
     }
     this.#writer.erase(this.#erased);
     for (const record of this.#rebuilt.hiddenRecords) this.#writer.removeRecord(record);
@@ -87,9 +87,12 @@ export class TableMaterializer {
     return record;
   }
 
-  /** The spans that are shown follow from the keys, and may differ from the stored ones. */
-  #storeSpans({ data }: Entry, record: Item): void {
+  /** A cell is shown with the attributes of its copies, and with the spans that follow from its keys. */
+  #storeAttributes({ data }: Entry, record: Item): void {
     const { attrs } = this.#writer.draftOf(record);
+    for (const [name, value] of Object.entries(data.attrs)) {
+      if (attrs.get(name) === undefined) attrs.set(name, value);
+    }
     for (const name of ['rowspan', 'colspan']) {
       const span = spanOf(data.attrs[name]);
       if (spanOf(attrs.get(name)) === span) continue;

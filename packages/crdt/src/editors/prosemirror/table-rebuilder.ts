@@ -26,7 +26,7 @@ import {
   type Rebuilt,
 } from './block-tree.ts';
 import type { Layout } from './layout.ts';
-import { type Address, appendSpan } from './sequence.ts';
+import { type Address, appendSpan, isEqual } from './sequence.ts';
 import { type Area, spanOf } from './table-geometry.ts';
 import { Axis, cellPlacesOf, positionBetween, rowKeyOf } from './table-keys.ts';
 
@@ -225,7 +225,7 @@ export class TableRebuilder {
         blocks.sort((a, b) => byRank(linesOf(a)[0], linesOf(b)[0])),
       );
     }
-    cell.data = withSpans(cell.data, { rowspan: bottom - top, colspan: right - left });
+    cell.data = withSpans(dataOf(cells), { rowspan: bottom - top, colspan: right - left });
     return cell;
   }
 
@@ -388,6 +388,18 @@ function joined(lines: readonly Line[]): Line {
   const runs = lines.flatMap((line) => line.runs);
   const last = lines.at(-1) as Line;
   return { ...last, open: undefined, close: undefined, runs, spans, isContiguous: false };
+}
+
+/**
+ * Returns the type and attributes of a group's first cell. Two users who each store one vacant cell have
+ * both edited the same cell, so it also gets the attributes of the others that name the same keys.
+ */
+function dataOf(cells: readonly KeyedCell[]): BlockData {
+  const { entry, rows, columns } = cells[0] as KeyedCell;
+  const copies = cells.filter((each) => isEqual([each.rows, each.columns], [rows, columns]));
+  if (copies.length === 1) return entry.data;
+  const attrs = copies.toReversed().flatMap((each) => Object.entries(each.entry.data.attrs));
+  return { type: entry.data.type, attrs: Object.freeze(Object.fromEntries(attrs)) };
 }
 
 function withSpans(data: BlockData, spans: Readonly<Record<string, number>>): BlockData {
