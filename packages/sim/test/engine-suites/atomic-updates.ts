@@ -241,7 +241,7 @@ const SHARED_BUGS: Record<string, [Setting, Patch]> = {
     'full disk',
     edit(
       'engine/write-queue.ts',
-      "return this.#enqueue('transaction', prepare, options);",
+      "return this.#enqueue('transaction', bindContext(prepare), options);",
       "const batch = prepare(); return this.#enqueue('transaction', () => batch, options);",
     ),
   ],
