@@ -9,8 +9,6 @@
  * `Document.assign` therefore stores such a value as a *blank*: a write to a second register, which
  * is read only while the field's own register has no value. A draft does the same for a part of an
  * object that it assigns to an existing item, unless the replica has read that item (`assignPart`).
- *
- * A counter in a moved map entry has its count as its blank, so that every addition goes on top of it.
  */
 import type { Validator } from '@ds/internal';
 import { isCopyOf, type Plain } from '../../encoding/plain.ts';
@@ -49,12 +47,7 @@ export class Blank<Value extends Plain> {
 
   /** Stores the initial value as a blank, unless the field already has a stored value. */
   pin(transaction: Transaction, item: Item): void {
-    if (!this.#isStored(transaction.state, item)) this.store(transaction, item, this.#initial);
-  }
-
-  /** Makes `value` the value that the field starts from. */
-  store(transaction: Transaction, item: Item, value: Value): void {
-    transaction.write(item, this.#key, value);
+    if (!this.#isStored(transaction.state, item)) transaction.write(item, this.#key, this.#initial);
   }
 
   /** Stores `value` as a blank if it is the initial value. Returns whether it did. */
@@ -64,7 +57,7 @@ export class Blank<Value extends Plain> {
     // blank would yield to those, and the document would then differ from the assigned state.
     if (latest(transaction.state.writes(entry, this.#fieldKey))) return false;
 
-    this.store(transaction, entry, this.#initial);
+    transaction.write(entry, this.#key, this.#initial);
     return true;
   }
 
