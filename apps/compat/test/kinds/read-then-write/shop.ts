@@ -1,5 +1,5 @@
 /** One cluster in memory for all rows, each of which uses keys of its own. */
-import type { MemberHandle } from '@ds/cluster';
+import type { MemberHandle, StoreHandle } from '@ds/cluster';
 import { type MemoryCluster, openMemoryCluster } from '@ds/cluster/memory';
 import { afterAll } from 'vitest';
 
@@ -11,6 +11,6 @@ export async function member(): Promise<MemberHandle> {
   return (await opening).members.a!;
 }
 
-export async function shop() {
+export async function shop(): Promise<StoreHandle<number>> {
   return (await member()).store<number>('shop', { topology: 'raft' }, { encoding: 'json' });
 }
