@@ -1,7 +1,7 @@
 /**
- * Tells `update` and the views that a codec has decoded only a part of a stored value, so that writing
- * a result back would lose the rest. The mark is on the entry, because a value may be a string or a
- * number, and a callback may build a new one.
+ * Tells `update` that a codec has decoded only a part of a stored value, so that writing a result
+ * back would lose the rest. The mark is on the entry, because a value may be a string or a number,
+ * and a callback may build a new one.
  */
 
 /** What a codec could not represent. */
@@ -12,18 +12,10 @@ export interface DecodingLoss {
   readonly isMisread: boolean;
 }
 
-/** What a view needs to know of a codec that may decode with a loss. */
-export interface LossyDecoding {
-  /** The loss of stored bytes that have been decoded. */
-  readonly lossOf: LossOf;
-  /** Whether a lossy decoding may have returned this value, although `encode` cannot tell. */
-  readonly isSuspect: (value: unknown) => boolean;
-}
-
-/** On a codec, its {@link LossyDecoding}. On an entry, the loss. */
+/** On a codec, a function from stored bytes to their loss. On an entry, that loss. */
 export const DECODING_LOSS: unique symbol = Symbol.for('ds.kv.decodingLoss');
 
-type LossOf = (bytes: Uint8Array) => DecodingLoss | undefined;
+export type LossOf = (bytes: Uint8Array) => DecodingLoss | undefined;
 
 /** Marks a decoded entry if any of its stored values has a loss. The mark is not enumerable. */
 export function markLoss(entry: object, stored: readonly Uint8Array[], lossOf: LossOf): void {

@@ -1,10 +1,10 @@
 /** Typed views of a `Kv`. Keys are strings. Closing a view closes the store. */
 import { argument, jsonText, object, text } from '@ds/internal';
 import { showKey } from './bytes.ts';
-import { DECODING_LOSS, type LossyDecoding, markLoss } from './decoding-loss.ts';
+import { DECODING_LOSS, type LossOf, markLoss } from './decoding-loss.ts';
 import { KvError } from './errors.ts';
 import { isReservedKey, peekStored } from './intents/format.ts';
-import type { CallOptions, Change, Entry, Input, Kv, Write } from './kv.ts';
+import type { Change, Entry, Input, Kv, Write } from './kv.ts';
 import { anyKv } from './validate.ts';
 
 /** Converts the values of a {@link codecKv} view. */
@@ -76,7 +76,7 @@ function view<V>(
   who: string,
   kv: Kv,
   { encode, decode }: Codec<V>,
-  lossy?: LossyDecoding,
+  lossOf?: LossOf,
 ): Kv<V, string> {
   argument(`${who}: the store`, kv, anyKv);
 
@@ -108,32 +108,6 @@ function view<V>(
     }
   }
 
-  /**
-   * A string or number cannot carry the mark of a lossy decoding. So if the program writes one that
-   * it may have read that way, only the stored bytes can tell that the write would change them.
-   */
-  async function rejectLossyWriteBack(
-    key: Input,
-    value: unknown,
-    options: CallOptions | undefined,
-  ): Promise<void> {
-    const entry = await kv.get(key, { signal: options?.signal, bookmark: options?.bookmark });
-    if (entry === undefined) return;
-    for (const bytes of entry.siblings ?? [entry.value]) {
-      const loss = decodesTo(bytes, value) && lossy?.lossOf(bytes);
-      if (loss) throw new KvError('KV_INVALID_VALUE', loss.error.message, { cause: loss.error });
-    }
-  }
-
-  function decodesTo(bytes: Uint8Array, value: unknown): boolean {
-    try {
-      return decode(bytes) === value;
-    } catch {
-      // The program cannot have read this value, and overwriting it is the remedy.
-      return false;
-    }
-  }
-
   const encodeWrite = (write: Write<unknown>): Write =>
     write?.type === 'put' ? { ...write, value: encode(write.value as V) } : write;
 
@@ -143,29 +117,18 @@ function view<V>(
       const entry = await kv.get(key, options);
       if (entry === undefined) return undefined;
       const decoded = decodeEntry(entry);
-      if (lossy) markLoss(decoded, entry.siblings ?? [entry.value], lossy.lossOf);
+      if (lossOf) markLoss(decoded, entry.siblings ?? [entry.value], lossOf);
       return decoded;
     },
     async range(bounds, options) {
       const { entries, more } = await kv.range(bounds, options);
       return { entries: entries.map(decodeEntry), more };
     },
-    async put(key, value, options) {
-      const encoded = encode(value as V);
-      if (lossy?.isSuspect(value)) await rejectLossyWriteBack(key, value, options);
-      return kv.put(key, encoded, options);
-    },
+    put: async (key, value, options) => kv.put(key, encode(value as V), options),
     delete: (key, options) => kv.delete(key, options),
-    async batch(writes, options) {
-      // The store reports a batch that is not an array.
-      if (!Array.isArray(writes)) return kv.batch(writes as Write[], options);
-      const encoded = writes.map(encodeWrite);
-      for (const write of lossy ? writes : []) {
-        if (write?.type !== 'put' || !lossy?.isSuspect(write.value)) continue;
-        await rejectLossyWriteBack(write.key, write.value, options);
-      }
-      return kv.batch(encoded, options);
-    },
+    // The store reports a batch that is not an array.
+    batch: async (writes, options) =>
+      kv.batch(Array.isArray(writes) ? writes.map(encodeWrite) : (writes as Write[]), options),
     watch(prefix, options) {
       const changes = kv.watch(prefix, options);
       return {

@@ -95,21 +95,6 @@ describe('a write never drops a field', () => {
     },
   );
 
-  it.each([avroKv, codecKv])('also by a put of its default, through %o', async (view) => {
-    const older = view(registry, await open(plan('NONE', 'FREE')));
-    const newer = avroKv(registry, await open(plan('NONE', 'FREE', 'PAID')));
-    await newer.put('ada', 'PAID');
-    await newer.put('bob', 'FREE');
-    await registry.put('eve', 'no Avro');
-
-    const { value } = (await older.get('ada'))!;
-    await expect(older.put('ada', value)).rejects.toThrow(/Plan\.PAID/);
-    // Any other write is the program's own choice.
-    for (const key of ['bob', 'eve', 'new']) await older.put(key, value);
-    await older.put('ada', 'FREE');
-    expect((await newer.get('ada'))!.value).toBe('FREE');
-  });
-
   it('but a record without the new enum symbol can be written back', async () => {
     const plans = (items: object) => record({ name: 'plans', type: { type: 'array', items } });
     const older = avroKv(registry, await open(plans(plan('NONE', 'FREE'))));

@@ -76,10 +76,10 @@ function avroRows(name: string, older: object, newer: object, value: unknown): R
       refusal: /upgrade this program's schema|the codec failed to encode/,
     };
   };
-  const rows = Object.entries(WRITES).map(([call, write]) => [
-    `avroKv: ${call} of ${name}`,
-    () => arrange(write),
-  ]);
+  // A bare symbol cannot carry the mark of a lossy decoding, so only `update` protects it.
+  const rows = Object.entries(WRITES)
+    .filter(([call]) => typeof value === 'object' || call === 'update')
+    .map(([call, write]) => [`avroKv: ${call} of ${name}`, () => arrange(write)]);
   return Object.fromEntries(rows);
 }
 
