@@ -18,7 +18,8 @@
 /**
  * The content of a put. Strings are stored as UTF-8. Node and web streams are async iterables. A
  * stream may reuse its buffer between pieces. If it throws, `put` rejects with that error. A stream
- * that has ended, or that an earlier put was given, is a `TypeError`, so a retry must open a new one.
+ * that an earlier put was given is a `TypeError`, so a retry must open a new one. So is a Node stream
+ * that has ended. Any other stream that you have read yields only what is left of it.
  */
 export type Body =
   string | Uint8Array | Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>;
