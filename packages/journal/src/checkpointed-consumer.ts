@@ -5,16 +5,7 @@
  * because a crash can fall between its effect and the checkpoint. `update` commits atomically with
  * the checkpoint, so its writes take effect exactly once.
  */
-import {
-  argument,
-  callable,
-  checkOptions,
-  checkSelection,
-  flag,
-  object,
-  required,
-  signal,
-} from '@ds/internal';
+import { argument, callable, checkOptions, flag, object, required, signal } from '@ds/internal';
 import { JournalError } from './errors.ts';
 import type { Journal, JournalRecord } from './journal.ts';
 import { categoryName, shortWord } from './validate.ts';
@@ -24,7 +15,7 @@ export interface FollowOptions<Tx> {
   /** The name of the checkpoint, 1 to 128 bytes. Only one consumer may use a name at a time. */
   readonly name: string;
   /** The category to read. @default all records */
-  readonly category?: string;
+  readonly category?: string | undefined;
   /**
    * Processes one record, at least once, for example by calling a service. Calls are sequential.
    */
@@ -63,7 +54,6 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
     acceptsTrimmedHistory: flag,
     signal,
   }) as FollowOptions<Tx>;
-  checkSelection('follow', options, 'category');
   const { name, category, handle, update, signal: ending } = given;
   if ((handle === undefined) === (update === undefined)) {
     throw new TypeError('follow: pass either handle or update, not both or neither');
@@ -76,9 +66,8 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
   // To the journal, 0 means every record, and undefined those that are left.
   const needsAll = update !== undefined && !given.acceptsTrimmedHistory;
   const after = from === 0 && !needsAll ? undefined : from;
-  const scope = category !== undefined && { category };
   try {
-    for await (const page of journal.read({ ...scope, after, follow: true, signal: ending })) {
+    for await (const page of journal.read({ category, after, follow: true, signal: ending })) {
       const last = page[page.length - 1]!.position;
       if (update !== undefined) await move(last, (own) => update(own, page));
       else await handleAll(page, handle!, move, ending);

@@ -208,7 +208,7 @@ export interface Bounds {
   /** Inclusive upper bound. */
   readonly lte?: Input | undefined;
   /** Keys must start with these bytes. */
-  readonly prefix?: Input;
+  readonly prefix?: Input | undefined;
   /**
    * The most entries in the page, from 1 to 10,000. A page may end earlier once it holds 1 MiB, so
    * test `more` and not the length.

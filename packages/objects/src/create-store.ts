@@ -2,14 +2,7 @@
  * The part that all stores share: validation, cancellation, error translation and the lifetime of
  * bodies. A backend receives only valid arguments.
  */
-import {
-  argument,
-  checkConditions,
-  checkOptions,
-  checkSelection,
-  eitherSignal,
-  type Fields,
-} from '@ds/internal';
+import { argument, checkConditions, checkOptions, eitherSignal, type Fields } from '@ds/internal';
 import { assertCondition, hasCode, notFound, ObjectsError, translate } from './errors.ts';
 import type {
   CallOptions,
@@ -208,7 +201,6 @@ export function createStore(backend: Backend, lifetime: Lifetime = new Lifetime(
 
     async list(options) {
       const given = checkOptions('list', options, LIST);
-      checkSelection('list', options, 'prefix');
       const { prefix = '', delimiter = '', after = '', cursor, limit = MAX_PAGE_ENTRIES } = given;
       return lifetime.run(given.signal, (signal) =>
         backend.list({ prefix, delimiter, after, cursor, limit, signal }),

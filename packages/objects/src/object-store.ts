@@ -144,7 +144,7 @@ export interface DeleteOptions extends CallOptions {
 /** Options of {@link ObjectStore.list}. */
 export interface ListOptions extends CallOptions {
   /** Lists only keys that start with this. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /** Keys that contain it after `prefix` are rolled up into `prefixes`, like directories. */
   readonly delimiter?: string | undefined;
   /** Lists only keys and prefixes greater than this. */

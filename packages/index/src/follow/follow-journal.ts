@@ -4,16 +4,7 @@
  * Invariant: the index holds the effect of exactly the records up to its checkpoint, because each
  * batch of changes includes its last position. The journal may be in any store or on another machine.
  */
-import {
-  argument,
-  callable,
-  checkOptions,
-  checkSelection,
-  flag,
-  name,
-  object,
-  required,
-} from '@ds/internal';
+import { argument, callable, checkOptions, flag, name, object, required } from '@ds/internal';
 import { type Journal, JournalError, type JournalRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { borrow, commitWrites } from '../commit.ts';
@@ -40,7 +31,7 @@ export interface FollowJournalOptions<Value, Id = string>
    * The category to read.
    * @default all records
    */
-  readonly category?: string;
+  readonly category?: string | undefined;
   /** Registers a consumer of this name, so that retention keeps the records not yet indexed. */
   readonly consumer?: string | undefined;
   /**
@@ -84,7 +75,6 @@ export async function followJournal<Value, Id = string>(
     consumer: name,
     acceptsTrimmedHistory: flag,
   });
-  checkSelection('followJournal', options, 'category');
   const index = given.into as AnyIndex;
   await index.asFollower(() => new JournalFollower(journal, index, given).run());
 }
@@ -160,8 +150,7 @@ export class JournalFollower {
 
   async #consume(follow: boolean): Promise<void> {
     const { category, map, onInvalid, signal } = this.#options;
-    const scope = category !== undefined && { category };
-    const pages = this.#journal.read({ ...scope, after: this.#position, follow, signal });
+    const pages = this.#journal.read({ category, after: this.#position, follow, signal });
     for await (const page of pages) {
       for (let first = 0; first < page.length; first += BATCH_RECORDS) {
         const batch = page.slice(first, first + BATCH_RECORDS);

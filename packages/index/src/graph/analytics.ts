@@ -2,9 +2,9 @@
  * Algorithms over a whole graph, with the definitions of the LDBC Graphalytics benchmark. Each loads
  * the adjacency into memory, within `maxEdges`, and returns a value per vertex.
  */
-import { argument, integer, number, object } from '@ds/internal';
+import { argument, checkOptions, integer, number, object } from '@ds/internal';
 import { Budget } from '../query-budget.ts';
-import { checkEdgeOptions, EDGE_FIELDS, type EdgeOptions } from './elements.ts';
+import { EDGE_FIELDS, type EdgeOptions } from './elements.ts';
 import { DEFAULT_MAX_EDGES, type GraphIndex } from './graph-index.ts';
 
 /** The options of {@link communities}. */
@@ -35,8 +35,9 @@ function load(graph: GraphIndex, { direction, label, maxEdges }: EdgeOptions) {
   argument('the graph', graph, GRAPH);
   const ids = graph.vertices({ maxEdges });
   const numbers = new Map(ids.map((id, at) => [id, at]));
-  const edges = { direction, ...(label !== undefined && { label }), maxEdges };
-  const out = ids.map((id) => graph.neighbors(id, edges).map((each) => numbers.get(each.id)!));
+  const out = ids.map((id) =>
+    graph.neighbors(id, { direction, label, maxEdges }).map((each) => numbers.get(each.id)!),
+  );
   const both = out.map((targets) => [...targets]);
   for (const [from, targets] of out.entries()) for (const to of targets) both[to]!.push(from);
   const byId = <T>(values: readonly T[]): Map<string, T> =>
@@ -49,10 +50,7 @@ function load(graph: GraphIndex, { direction, label, maxEdges }: EdgeOptions) {
  * over all vertices.
  */
 export function pageRank(graph: GraphIndex, options?: PageRankOptions): Map<string, number> {
-  const given = checkEdgeOptions('pageRank', options, {
-    ...ITERATION_FIELDS,
-    damping: number(0, 1),
-  });
+  const given = checkOptions('pageRank', options, { ...ITERATION_FIELDS, damping: number(0, 1) });
   const { damping = 0.85, iterations = 20 } = given;
   const { out, byId } = load(graph, given);
   let ranks = out.map(() => 1 / out.length);
@@ -69,7 +67,7 @@ export function pageRank(graph: GraphIndex, options?: PageRankOptions): Map<stri
 
 /** Weakly connected components, each named by its least id. */
 export function components(graph: GraphIndex, options?: EdgeOptions): Map<string, string> {
-  const { ids, both, byId } = load(graph, checkEdgeOptions('components', options, EDGE_FIELDS));
+  const { ids, both, byId } = load(graph, checkOptions('components', options, EDGE_FIELDS));
   const names = new Array<string>(ids.length);
   for (const [first, id] of ids.entries()) {
     for (const stack = [first]; stack.length > 0;) {
@@ -84,7 +82,7 @@ export function components(graph: GraphIndex, options?: EdgeOptions): Map<string
 
 /** Label propagation: each vertex takes its neighbours' most frequent label, the least of ties. */
 export function communities(graph: GraphIndex, options?: IterationOptions): Map<string, string> {
-  const given = checkEdgeOptions('communities', options, ITERATION_FIELDS);
+  const given = checkOptions('communities', options, ITERATION_FIELDS);
   const { ids, both, byId } = load(graph, given);
   let labels = ids.map((_, at) => at);
   for (let left = given.iterations ?? 20; left > 0; left -= 1) {
@@ -108,7 +106,7 @@ export function clusteringCoefficients(
   graph: GraphIndex,
   options?: EdgeOptions,
 ): Map<string, number> {
-  const given = checkEdgeOptions('clusteringCoefficients', options, EDGE_FIELDS);
+  const given = checkOptions('clusteringCoefficients', options, EDGE_FIELDS);
   const { out, both, byId } = load(graph, given);
   const limit = LOOKUPS_PER_EDGE * (given.maxEdges ?? DEFAULT_MAX_EDGES);
   const budget = new Budget(`${LOOKUPS_PER_EDGE} times maxEdges`, limit);

@@ -1,15 +1,5 @@
 /** The elements of a property graph, and the options that select edges. */
-import {
-  checkJson,
-  checkOptions,
-  checkSelection,
-  type Fields,
-  integer,
-  name,
-  oneOf,
-  show,
-  unknownKey,
-} from '@ds/internal';
+import { checkJson, type Fields, integer, name, oneOf, show, unknownKey } from '@ds/internal';
 import { IndexError, invalidValue } from '../errors.ts';
 import { checkId, checkRecord } from '../stored-index.ts';
 
@@ -54,7 +44,7 @@ export interface EdgeOptions {
   /** `'both'` treats the graph as undirected. @default 'out' */
   readonly direction?: Direction | undefined;
   /** Only edges with this label. @default all edges */
-  readonly label?: string;
+  readonly label?: string | undefined;
   /** The most edges that the query may read. @default 250,000 */
   readonly maxEdges?: number | undefined;
 }
@@ -74,16 +64,6 @@ export const EDGE_FIELDS: Fields<EdgeOptions> = {
   label: name,
   maxEdges: integer(1),
 };
-
-/** Validates the options of a query that reads edges. */
-export function checkEdgeOptions<Options extends EdgeOptions>(
-  who: string,
-  options: Options | undefined,
-  fields: Fields<Options>,
-): Options {
-  checkSelection(who, options, 'label');
-  return checkOptions(who, options, fields);
-}
 
 export function isEdge(element: GraphElement): element is Edge {
   return 'from' in element;

@@ -28,7 +28,6 @@ import {
   StoredIndex,
 } from '../stored-index.ts';
 import {
-  checkEdgeOptions,
   checkElement,
   type Direction,
   EDGE_FIELDS,
@@ -93,18 +92,18 @@ class PropertyGraph extends StoredIndex<GraphElement, string, GraphElement> impl
   }
 
   neighbors(vertex: string, options?: EdgeOptions): Neighbor[] {
-    const [adjacent] = this.#adjacency(checkEdgeOptions('neighbors', options, EDGE_FIELDS));
+    const [adjacent] = this.#adjacency(checkOptions('neighbors', options, EDGE_FIELDS));
     return adjacent(checkId(vertex)) as Neighbor[];
   }
 
   traverse(start: string, options?: TraversalOptions): Reached[] {
-    const given = checkEdgeOptions('traverse', options, TRAVERSAL_FIELDS);
+    const given = checkOptions('traverse', options, TRAVERSAL_FIELDS);
     const steps = nearestFirst(checkId(start), this.#adjacency(given)[0], given);
     return Array.from(steps, ({ id, depth, distance }) => ({ id, depth, distance }));
   }
 
   shortestPath(from: string, to: string, options?: TraversalOptions): Path | undefined {
-    const given = checkEdgeOptions('shortestPath', options, TRAVERSAL_FIELDS);
+    const given = checkOptions('shortestPath', options, TRAVERSAL_FIELDS);
     const ends = [checkId(from), checkId(to)] as const;
     const adjacency = this.#adjacency(given);
     if (!given.weighted)

@@ -62,7 +62,7 @@ export interface SearchOptions {
    * Conditions on the index's `filters`, such as `{ tenant: 'acme', year: { gte: 2020 } }`. The
    * search then behaves as if the index held only those documents, and a blank query matches all.
    */
-  readonly where?: Filter;
+  readonly where?: Filter | undefined;
   /** The `filters` whose values to count among all matches. With them, a blank query matches all. */
   readonly facets?: readonly string[] | undefined;
   /** The most postings and positions that the query may read. @default 5,000,000 */

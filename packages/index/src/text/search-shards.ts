@@ -3,7 +3,7 @@
  * each knows only its own frequencies. So the first round sums the shards' statistics, and the
  * second scores every shard against the sum.
  */
-import { argument, arrayOf, checkOptions, checkSelection, object, text } from '@ds/internal';
+import { argument, arrayOf, checkOptions, object, text } from '@ds/internal';
 import { invalidQuery } from '../errors.ts';
 import {
   compareHits,
@@ -42,7 +42,6 @@ export async function searchShards(
     offset = 0,
     ...rest
   } = checkOptions('searchShards', options, fields);
-  checkSelection('searchShards', options, 'where');
   const parts = await Promise.all(shards.map(async (shard) => shard.statistics(query, rest)));
   const sum = (of: (part: TextStatistics) => number): number =>
     parts.reduce((total, part) => total + of(part), 0);

@@ -9,7 +9,6 @@ import {
   argument,
   arrayOf,
   checkOptions,
-  checkSelection,
   equalBytes,
   flag,
   integer,
@@ -262,7 +261,6 @@ class InvertedIndex
 
   search(query: string, options?: SearchOptions): SearchResult {
     const given = checkOptions('search', options, SEARCH_FIELDS);
-    checkSelection('search', options, 'where');
     const { root, phrases, matches, own, dictionary, selected } = this.#read(query, given);
     const { limit = DEFAULT_LIMIT, offset = 0, statistics = own, facets } = given;
     if (statistics.frequencies.length !== phrases.length) {
@@ -299,7 +297,6 @@ class InvertedIndex
   }
 
   statistics(query: string, options?: SearchOptions): TextStatistics {
-    checkSelection('statistics', options, 'where');
     return this.#read(query, checkOptions('statistics', options, SEARCH_FIELDS)).own;
   }
 

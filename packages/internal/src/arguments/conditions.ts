@@ -24,7 +24,7 @@ export function checkConditions(
 
 /**
  * Rejects an option that selects a part of the data and is present but `undefined`, as in
- * `prefix: user.tenant` for a user without one. Treating it as absent would select all the data.
+ * `eq: user.tenant` for a user without one. Treating it as absent would select all the data.
  * @throws {TypeError}
  */
 export function checkSelection(who: string, options: object | undefined, name: string): void {

@@ -73,7 +73,7 @@ export interface ChangesOptions extends WaitOptions {
   /** Without `after`: `'start'` first yields a put for each current entry. @default 'start' */
   readonly from?: 'start' | 'now' | undefined;
   /** Only the keys that start with this. @default '' */
-  readonly prefix?: Input;
+  readonly prefix?: Input | undefined;
   /**
    * Yields `'current'` once a feed that resumes has caught up, and again from time to time while
    * only keys outside `prefix` change. Save those positions too, or the last one expires.

@@ -1,5 +1,5 @@
 /** The rows of the engines, of `Kv` and what stands on it, and of object stores. */
-import { codecKv, jsonKv, openKv, scan, update } from '@ds/kv';
+import { codecKv, jsonKv, openKv, update } from '@ds/kv';
 import { openDirectoryObjects } from '@ds/objects';
 import { openIndexed } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
@@ -13,7 +13,6 @@ import { gives, MISSING, on, type Rows, refused, returnsNothing } from './row.ts
 
 const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 const B = KEYS[1]!;
-const NO_PREFIX = /prefix is undefined/;
 const disk = () => ({ fileSystem: new MemoryFileSystem(), directory: 'data' });
 
 function engineRows(name: string, open: () => KeyValueStore | Promise<KeyValueStore>): Rows {
@@ -24,11 +23,6 @@ function engineRows(name: string, open: () => KeyValueStore | Promise<KeyValueSt
   }
   const engine = on(filled, (store) => KEYS.map((key) => store.get(key)));
   return {
-    [`${name}: range without a prefix`]: refused(
-      NO_PREFIX,
-      engine((store) => [...store.range({ prefix: MISSING })]),
-      'storage/src/key-value-store.ts',
-    ),
     [`${name}: deleteRange without its upper bound`]: refused(
       /lt of a deleteRange must be a key/,
       engine((store) => store.write([{ type: 'deleteRange', gte: B, lt: MISSING }])),
@@ -117,19 +111,6 @@ export const STORES: Rows = {
     typed((db) => db.transact((tx) => tx.put('a', MISSING))),
   ),
 
-  'Kv: range without a prefix': refused(
-    NO_PREFIX,
-    kv(({ json }) => json.range({ prefix: MISSING })),
-    'kv/src/kv.ts',
-  ),
-  'Kv: scan without a prefix': refused(
-    NO_PREFIX,
-    kv(({ json }) => scan(json, { prefix: MISSING }).next()),
-  ),
-  'KvSnapshot: range without a prefix': refused(
-    NO_PREFIX,
-    kv(async ({ bytes }) => closedLater(await bytes.snapshot!()).range({ prefix: MISSING })),
-  ),
   'Kv: watch without a prefix': refused(
     /the prefix must be/,
     kv(({ json }) => Array.fromAsync(json.watch(MISSING))),
@@ -155,21 +136,7 @@ export const STORES: Rows = {
     /use delete/,
     transactions((db) => db.run((tx) => tx.put('a', MISSING))),
   ),
-  'Transaction: range without a prefix': refused(
-    NO_PREFIX,
-    transactions((db) => db.run((tx) => tx.range({ prefix: MISSING }))),
-    'txn/src/transactions.ts',
-  ),
-  'SerialTransaction: range without a prefix': refused(
-    NO_PREFIX,
-    transactions((db) => db.serial((tx) => tx.range({ prefix: MISSING }))),
-  ),
 
-  'Index: query without a prefix': refused(
-    NO_PREFIX,
-    index((byValue) => byValue.query({ prefix: MISSING })),
-    'shard/src/index-entries/query.ts',
-  ),
   'Index: query without eq': refused(
     /eq is undefined/,
     index((byValue) => byValue.query({ eq: MISSING })),
@@ -179,11 +146,6 @@ export const STORES: Rows = {
     index((byValue) => byValue.query({ eq: [] })),
   ),
 
-  'ObjectStore: list without a prefix': refused(
-    NO_PREFIX,
-    objects((store) => store.list({ prefix: MISSING })),
-    'objects/src/object-store.ts',
-  ),
   'ObjectStore: put without a body': refused(
     /the body must be/,
     objects((store) => store.put('a', MISSING)),

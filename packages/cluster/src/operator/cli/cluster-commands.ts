@@ -243,8 +243,7 @@ async function repair(
       store,
     );
     note(`copying ${store} to ${member}`);
-    const request = { store, member, ...(shard !== undefined && { shard }) };
-    await moving(session, (how) => session.client.call('rebuild', request, how));
+    await moving(session, (how) => session.client.call('rebuild', { store, member, shard }, how));
   } else {
     if (acceptDataLoss) {
       await session.confirm(

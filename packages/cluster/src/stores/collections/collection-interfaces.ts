@@ -31,7 +31,7 @@ export interface CollectionPage<V> {
 /** Options of {@link CollectionReader.list}. */
 export interface CollectionListOptions {
   /** Only the ids that start with this. @default '' */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /** Exclusive lower bound of the ids. */
   readonly gt?: string | undefined;
   /** Inclusive lower bound. */
