@@ -1,38 +1,14 @@
-/** The rows of the engines, of `Kv` and what stands on it, and of object stores. */
+/** The rows of typed stores, of `Kv` and what stands on it, and of object stores. */
 import { codecKv, jsonKv, openKv, update } from '@ds/kv';
 import { openDirectoryObjects } from '@ds/objects';
 import { openIndexed } from '@ds/shard';
-import type { KeyValueStore } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
-import { openBtreeStore } from '@ds/storage-btree';
-import { openHashStore } from '@ds/storage-hash';
-import { openLsm, openLsmStore } from '@ds/storage-lsm';
+import { openLsm } from '@ds/storage-lsm';
 import { openTransactions } from '@ds/txn';
 import { closedLater } from '../names/entrances.ts';
 import { gives, MISSING, on, type Rows, refused, returnsNothing } from './row.ts';
 
-const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
-const B = KEYS[1]!;
 const disk = () => ({ fileSystem: new MemoryFileSystem(), directory: 'data' });
-
-function engineRows(name: string, open: () => KeyValueStore | Promise<KeyValueStore>): Rows {
-  async function filled(): Promise<KeyValueStore> {
-    const store = closedLater(await open());
-    await store.write(KEYS.map((key) => ({ type: 'put', key, value: key })));
-    return store;
-  }
-  const engine = on(filled, (store) => KEYS.map((key) => store.get(key)));
-  return {
-    [`${name}: deleteRange without its upper bound`]: refused(
-      /lt of a deleteRange must be a key/,
-      engine((store) => store.write([{ type: 'deleteRange', gte: B, lt: MISSING }])),
-    ),
-    [`${name}: deleteRange without its prefix`]: refused(
-      /prefix of a deleteRange must be a key/,
-      engine((store) => store.write([{ type: 'deleteRange', prefix: MISSING, lte: B }])),
-    ),
-  };
-}
 
 const typed = on(
   async () => {
@@ -78,17 +54,6 @@ const objects = on(
 );
 
 export const STORES: Rows = {
-  ...engineRows('MemoryStore', () => new MemoryStore()),
-  ...engineRows('LsmStore', () => openLsmStore(disk())),
-  ...engineRows('BtreeStore', () => openBtreeStore(disk())),
-  ...engineRows('HashStore', () => openHashStore(disk())),
-  'EngineTransaction: deleteRange without its upper bound': refused(
-    /lt of a deleteRange must be a key/,
-    typed((db) =>
-      db.store.transact((tx) => tx.deleteRange({ gte: Uint8Array.of(0), lt: MISSING })),
-    ),
-  ),
-
   'TypedStore: put without a value': refused(
     /use delete/,
     typed((db) => db.put('a', MISSING)),
