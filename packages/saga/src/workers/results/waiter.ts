@@ -1,5 +1,5 @@
 /** One call that waits for the result or the progress of a saga, and its promise. */
-import { isDenied, offAbort, onAbort } from '@ds/internal';
+import { deepCopy, isDenied, offAbort, onAbort } from '@ds/internal';
 import type { RunReference } from '../../core/acceptance.ts';
 import type { MessageAddress } from '../../core/inbox-cursor.ts';
 import type { ProgressSearch } from '../../core/progress-search.ts';
@@ -56,7 +56,8 @@ export class Waiter implements Question {
       answer = { do: 'reject', error };
     }
 
-    if (answer.do === 'resolve') this.#settle(this.#resolve, answer.value);
+    // Recorded values are frozen and shared, but a caller may change what it is given.
+    if (answer.do === 'resolve') this.#settle(this.#resolve, deepCopy(answer.value));
     else if (answer.do === 'reject') this.reject(answer.error);
     else this.run = answer.run;
     return answer;
