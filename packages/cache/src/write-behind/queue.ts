@@ -8,6 +8,7 @@
  *
  * Pure, with no timers or promises. Cost: O(1) per change.
  */
+import { deepCopy } from '@ds/internal';
 
 /** A new value for a key. `undefined` means that the key was deleted. */
 export interface Change<K, V> {
@@ -24,9 +25,12 @@ export interface Queued<K, V> extends Change<K, V> {
   readonly written: V | undefined;
 }
 
-/** Strips the internal fields from a change. */
+/**
+ * Strips the internal fields from a change, and copies its value. A `write` may convert a value in
+ * place and then fail, and its retry must not convert that value a second time.
+ */
 export function plainChange<K, V>({ key, written }: Queued<K, V>): Change<K, V> {
-  return { key, value: written };
+  return { key, value: deepCopy(written) };
 }
 
 export class WriteQueue<K, V> {
