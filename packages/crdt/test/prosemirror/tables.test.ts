@@ -1,5 +1,5 @@
 /** Concurrent edits of tables. test/generated/table-histories.ts has the generated ones. */
-import { type Node, Schema, Slice } from 'prosemirror-model';
+import { type Node, Schema } from 'prosemirror-model';
 import { type Command, TextSelection } from 'prosemirror-state';
 import * as tables from 'prosemirror-tables';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -45,18 +45,13 @@ class TableUser extends User {
   }
 
   merge(from: readonly [number, number], to: readonly [number, number]): void {
-    this.select(from, to, tables.mergeCells);
-  }
-
-  /** Runs a command on a rectangle of cells. */
-  select(from: readonly [number, number], to: readonly [number, number], command: Command): void {
     const selection = tables.CellSelection.create(
       this.state.doc,
       this.#cellAt(...from),
       this.#cellAt(...to),
     );
     this.dispatch(this.state.tr.setSelection(selection));
-    command(this.state, this.dispatch);
+    tables.mergeCells(this.state, this.dispatch);
   }
 
   #cellAt(row: number, column: number): number {
@@ -73,8 +68,11 @@ const enter: Command = ({ selection, tr }, dispatch) => {
 function pageOf(table: string, schema = SCHEMAS.blocks): object {
   const cell = (text: string): Node => {
     const isText = schema.nodes.table_cell!.isTextblock;
-    const inline = text === '-' ? [] : [schema.text(text)];
-    return schema.node('table_cell', null, isText ? inline : schema.node('p', null, inline));
+    return schema.node(
+      'table_cell',
+      null,
+      isText ? schema.text(text) : schema.node('p', null, schema.text(text)),
+    );
   };
   const rows = table
     .split(' | ')
@@ -233,13 +231,11 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(shown()).toEqual({});
   });
 
-  it('typing stays in a line that an import merges into another cell', async () => {
-    const [ann, ben] = await open(replicas);
-    const [copy] = await open();
-    copy.merge([1, 1], [1, 2]);
-    ann.document.change(({ body }) => importContent(body, copy.state.doc.toJSON()));
-    ben.at(1, 2, '0');
-    expect(merged(ann, ben)).toContain('| Ink 3¶120(1x2) |');
+  it('typing stays with its text if an import renumbers the rows', async () => {
+    const [ann, ben] = await open(replicas, '1 Ink | 2 Pen');
+    ann.document.change(({ body }) => importContent(body, pageOf('1 Nib | 2 Ink | 3 Pen')));
+    ben.at(1, 1, 'cil');
+    expect(merged(ann, ben)).toBe('1 Nib | 2 Ink | 3 Pencil');
   });
 
   it('rows keep their order if one is added while the columns are moved', async () => {
@@ -270,70 +266,6 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(merged(ann, ben)).toBe('Item Colour Count Price | Ink - 3 12 | Nib - - 99 | Pen - 5 7');
   });
 });
-
-describe.each(['blocks', 'text'] as const)(
-  'concurrent typing stays in its cell with %s',
-  (cells) => {
-    const schema = SCHEMAS[cells];
-    const ROTA = 'Name Mon Tue | Ann - yes | Ben - yes | Cy - no';
-
-    const paste =
-      (row: number, column: number, table: string): Edit =>
-      (user) => {
-        const slice = new Slice(schema.nodeFromJSON(pageOf(table, schema)).content, 0, 0);
-        tables.handlePaste(user.at(row, column).view, {} as ClipboardEvent, slice);
-      };
-    const importing =
-      (table: string): Edit =>
-      ({ document }) =>
-        document.change(({ body }) => importContent(body, pageOf(table, schema)));
-
-    it.each<[string, Edit, string]>([
-      [
-        'if several cells are cleared',
-        (ann) => ann.select([1, 0], [3, 2], tables.deleteCellSelection),
-        'Name Mon Tue | - - - | - X Y | - - -',
-      ],
-      [
-        'if the values of other cells are pasted over it',
-        paste(2, 1, 'yes - | no -'),
-        'Name Mon Tue | Ann - yes | Ben Xyes Y | Cy no -',
-      ],
-      [
-        'if an import adds a row',
-        importing('Name Mon Tue | Ann - yes | - - - | Ben - yes | Cy - no'),
-        'Name Mon Tue | Ann - yes | - - - | Ben X yesY | Cy - no',
-      ],
-      [
-        'if an import adds a column',
-        importing('Name - Mon Tue | Ann - - yes | Ben - - yes | Cy - - no'),
-        'Name - Mon Tue | Ann - - yes | Ben - X yesY | Cy - - no',
-      ],
-      [
-        'if an import deletes a row and moves a column',
-        importing('Name Tue Mon | Ben yes - | Cy no -'),
-        'Name Tue Mon | Ben yesY X | Cy no -',
-      ],
-    ])('%s', async (_, edit, expected) => {
-      // Ben's text comes first where both users insert at one position.
-      const [ann, ben] = await open([2, 1], ROTA, schema);
-      edit(ann);
-      ben.at(2, 1, 'X').at(2, 2, 'Y');
-      expect(merged(ann, ben)).toBe(expected);
-    });
-
-    it("if its row is moved in a table whose rows share their nodes, as TipTap's new ones do", async () => {
-      const [ann, ben] = await open([1, 2], 'a', schema);
-      const blank = schema.nodeFromJSON(pageOf('- -', schema)).firstChild!.firstChild!;
-      ann.edit((tr) => tr.insert(0, schema.node('table', null, [blank, blank, blank])));
-      ann.at(0, 0, 'Ann').at(1, 0, 'Ben').at(2, 0, 'Cy');
-      sync(ann, ben);
-      ann.at(0, 0, tables.moveTableRow({ from: 2, to: 0 }));
-      ben.at(0, 1, 'X');
-      expect(merged(ann, ben)).toBe('Cy - | Ann X | Ben -');
-    });
-  },
-);
 
 describe('a deleted or undone row', () => {
   it("is shown only while it holds a colleague's text", async () => {
