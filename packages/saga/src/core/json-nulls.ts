@@ -1,5 +1,5 @@
 /** Makes values storable in which JSON would write null, where the caller loses nothing by that. */
-import { isPlainObject } from './json.ts';
+import { isPlainObject } from '@ds/internal';
 
 /** Deeper values are not storable anyway. */
 const MAX_DEPTH = 100;
@@ -16,7 +16,7 @@ export function asReport(value: unknown): unknown {
   return copy(value, finite, new Set());
 }
 
-/** Cycles and instances of classes stay as they are, so that the check for JSON data rejects them. */
+/** Cycles and instances of classes stay as they are, so that `recordable` rejects them. */
 function copy(value: unknown, convert: (leaf: unknown) => unknown, path: Set<unknown>): unknown {
   const isContainer = Array.isArray(value) || isPlainObject(value);
   if (!isContainer || path.has(value) || path.size > MAX_DEPTH) return convert(value);
