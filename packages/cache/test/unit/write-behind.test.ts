@@ -47,6 +47,15 @@ describe('a change', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
+  it('keeps a field that is named __proto__', async () => {
+    const { writes, clock, batches } = await create();
+    const text = '{"name":"ada","__proto__":{"isAdmin":true}}';
+    await writes.set('a', JSON.parse(text));
+    await clock.run(100);
+    expect(JSON.stringify(batches[0].a)).toBe(text);
+    expect(batches[0].a.isAdmin).toBeUndefined();
+  });
+
   it('is written as it was at set, even if the caller mutates it', async () => {
     const { writes, clock, batches } = await create();
     const cart: { items: unknown[] } = { items: [{ id: 7 }] };

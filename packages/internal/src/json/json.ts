@@ -261,7 +261,8 @@ export function jsonEqual(a: unknown, b: unknown): boolean {
 export function deepCopy<V>(value: V, copies: Map<unknown, unknown> = new Map()): V {
   if (!Array.isArray(value) && !isPlainObject(value)) return value;
   if (copies.has(value)) return copies.get(value) as V;
-  const copied = (Array.isArray(value) ? [] : {}) as Record<string, unknown>;
+  // The spread defines an own field `__proto__`, whose assignment would otherwise set the prototype.
+  const copied = (Array.isArray(value) ? [] : { ...value }) as Record<string, unknown>;
   copies.set(value, copied);
   for (const [key, part] of Object.entries(value)) copied[key] = deepCopy(part, copies);
   return copied as V;
