@@ -52,8 +52,9 @@ describe('a change', () => {
     const text = '{"name":"ada","__proto__":{"isAdmin":true}}';
     await writes.set('a', JSON.parse(text));
     await clock.run(100);
-    expect(JSON.stringify(batches[0].a)).toBe(text);
-    expect(batches[0].a.isAdmin).toBeUndefined();
+    const written = batches[0]!.a as object;
+    expect(JSON.stringify(written)).toBe(text);
+    expect('isAdmin' in written).toBe(false);
   });
 
   it('is written as it was at set, even if the caller mutates it', async () => {

@@ -5,6 +5,7 @@ import { asReport, withNullItems } from '../../src/core/json-nulls.ts';
 it.each([asReport, withNullItems])('%o reads each of many linked objects once', (convert) => {
   let reads = 0;
   const pages = Array.from({ length: 7 }, () => ({
+    links: [] as object[],
     get url() {
       reads += 1;
       return '/';
