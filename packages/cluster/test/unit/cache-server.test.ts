@@ -3,7 +3,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { CacheServer } from '../../src/services/cache-server.ts';
 
-it("the TTL that a process is told excludes the time for which the leader's host was suspended", async () => {
+it("the reported TTL excludes the time for which the leader's host was suspended", async () => {
   const clock = new ManualClock();
   const server = new CacheServer(clock, () => 0.5);
   const { signal } = new AbortController();

@@ -22,7 +22,7 @@ it.each(Object.entries(ENTRANCES))('%s keeps its own async context', async (_, {
     () =>
       void calls.push({ expected, actual: tenant.getStore() });
 
-  const probes = { opener: probeFor('opener'), nobody: probeFor(undefined) };
+  const probes = { opener: probeFor('opener'), noContext: probeFor(undefined) };
   const request = await host.drive(tenant.run('opener', () => open(host, probes)));
   // The second burst finds loops and timers that the first has started.
   for (const names of [

@@ -36,8 +36,8 @@ type Request = (name: string, own: Probe) => unknown;
 interface Entrance {
   /** The file below `packages` that declares the callback. */
   readonly declaredIn: string;
-  /** A callback that is registered here calls `opener`, or `nobody` if it is promised no context. */
-  open(host: Host, probes: { opener: Probe; nobody: Probe }): Request | Promise<Request>;
+  /** A callback that is registered here calls `opener`, or `noContext` if it is promised no context. */
+  open(host: Host, probes: { opener: Probe; noContext: Probe }): Request | Promise<Request>;
 }
 
 const row = (declaredIn: string, open: Entrance['open']): Entrance => ({ declaredIn, open });
@@ -326,11 +326,11 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
     return (name, own) => calls.run(name, slowly(host, own));
   }),
 
-  'a saga and its step': row('saga/src/definition/steps.ts', async (host, { nobody }) => {
+  'a saga and its step': row('saga/src/definition/steps.ts', async (host, { noContext }) => {
     const { own, store, clock, random } = host;
     const job = saga('job', (context) => {
-      nobody();
-      return context.step('send', { run: slowly(host, nobody) });
+      noContext();
+      return context.step('send', { run: slowly(host, noContext) });
     });
     const sagas = own(await openSagas({ store: await store(), sagas: [job], clock, random }));
     return async (name) => (await sagas.start(job, name)).result();
