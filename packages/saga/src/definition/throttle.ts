@@ -31,9 +31,9 @@ export interface ThrottleOptions {
   readonly windowMs?: number | undefined;
 }
 
-/** The option `throttle` of a step. Throttles with the same name and key share their count. */
+/** The option `throttle` of a step. Throttles with the same name, period and key share their count. */
 export interface Throttle {
-  /** The name, and after a slash the key if there is one. Both are percent-encoded. */
+  /** Names the count, as in `stripe@1000ms/acme`. The name and the key, if any, are percent-encoded. */
   readonly name: string;
   /** The most calls that start in any period. */
   readonly limit: number;
@@ -78,15 +78,17 @@ export function throttle(name: string, options: ThrottleOptions): Throttle {
     throw new TypeError(`${who}: pass exactly one period, as per: 'second' or windowMs: 10_000`);
   }
 
+  const periodMs = windowMs ?? PERIOD_MS[per!];
   const named = (full: string): Throttle =>
     Object.freeze({
       name: shortened(full),
       limit,
-      windowMs: windowMs ?? PERIOD_MS[per!],
+      windowMs: periodMs,
       for: (key: string | number) =>
         named(`${full}/${encoded(argument(`${who}: the key`, key, keyKind))}`),
     });
-  return named(encoded(name));
+  // A count drops the calls that are older than its period, so a longer period needs its own.
+  return named(`${encoded(name)}@${periodMs}ms`);
 }
 
 function encoded(part: string | number): string {

@@ -1,5 +1,5 @@
 /**
- * The streams of throttles. Each name and key has one, whose newest record is its count (core/permits.ts).
+ * The streams of throttles. Each name, period and key has one, whose newest record is its count (core/permits.ts).
  *
  * A key that is no longer used must leave nothing behind, also if its worker has stopped. So the append that
  * creates a stream also adds it to a *registry*. A sweep takes the oldest entries from there, deletes the

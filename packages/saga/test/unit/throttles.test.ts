@@ -65,7 +65,7 @@ describe('a throttled call', () => {
     await start(sagas, ['first', 'second'], 'a b');
     await clock.run(10);
     const waiting = { state: 'waiting', steps: { charge: 'waiting' } };
-    const status = { ...waiting, throttled: { charge: 'stripe/a%20b' } };
+    const status = { ...waiting, throttled: { charge: 'stripe@1000ms/a%20b' } };
     expect(await sagas.describe('second')).toMatchObject(status);
     for await (const watched of sagas.watch('second')) {
       expect(watched).toMatchObject(status);
@@ -99,10 +99,24 @@ describe('a throttled call', () => {
     expect(called()).toEqual(['o0', 'other']);
   });
 
+  it('keeps its limit beside a throttle with the same name and a shorter period', async () => {
+    const daily = throttle('stripe', { limit: 3, per: 'day' });
+    const { clock, open, start, order, run, called } = await embedded(daily);
+    const ping = saga('ping', (ctx) => ctx.pivot('ping', { throttle: perSecond(10), run }));
+    const sagas = await open(order(daily), ping);
+    for (const id of ids(10)) {
+      await Promise.all([start(sagas, [id]), sagas.start(ping, `ping of ${id}`)]);
+      await clock.run(100_000);
+    }
+    const pings = called().filter((id) => id.startsWith('ping'));
+    expect([called().length - pings.length, pings.length]).toEqual([3, 10]);
+  });
+
   it.each([
     ['a lower limit', perSecond(2), 2],
     ['a higher limit', perSecond(15), 15],
     ['another name', throttle('adyen', { limit: 3, per: 'second' }), 3],
+    ['another period', throttle('stripe', { limit: 4, windowMs: 2_000 }), 4],
     ['no throttle', undefined, 15],
   ])('follows a deploy of %s', async (_, deployed, most) => {
     const { place, clock, open, sagas, start, order, calls, busiest } = await embedded(

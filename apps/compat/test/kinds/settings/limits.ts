@@ -79,7 +79,7 @@ export const LIMITS: Entrances = {
   'throttle of a saga': {
     covers: [],
     stored: 0,
-    kept: [{ limit: 1 }, { per: 'hour' }, { per: 'month' }],
+    kept: [{ limit: 1 }, { limit: 1, per: undefined, windowMs: 86_400_000 }],
     async open({ own, store, clock, ports }, changed) {
       let calls = 0;
       const vendor = throttle('vendor', { limit: 2, per: 'day', ...changed });

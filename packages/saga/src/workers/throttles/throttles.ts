@@ -1,6 +1,6 @@
 /**
  * Holds back the due calls that lack a permit of their throttle. The worker has a line (throttle-line.ts) for
- * each name and key that is in use, and none for an idle one.
+ * each count that is in use, and none for an idle one.
  */
 import type { SagaEvent } from '../../core/history.ts';
 import { indexStateOf } from '../../core/index-entry.ts';
