@@ -23,6 +23,13 @@ it.each([528516356, 528517275])(
   },
 );
 
+it.each([659197560, 659197639])(
+  'a function ends after it has awaited the branch that outlived its failed helper (seed %i)',
+  async (seed) => {
+    expect((await runFunctions(seed)).completed).toBeGreaterThan(0);
+  },
+);
+
 function evidence(runs: readonly FunctionsRun[]): void {
   const fields = [
     'crashes',
