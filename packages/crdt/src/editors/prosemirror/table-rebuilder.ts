@@ -8,7 +8,7 @@
  * 3. Cells that overlap become one cell, which covers their bounding rectangle and has all their blocks.
  *    That happens if two users fill one empty cell, or merge different cells with the same neighbour.
  * 4. A place without a cell gets a *vacant* one, which has no record and no line.
- * 5. A table that is stored in several parts is shown where its oldest cell is.
+ * 5. A table that is stored in several parts is shown where its oldest cell is. The other parts leave no gap.
  *
  * Invariant: only blank cells are left out.
  */
@@ -46,6 +46,8 @@ interface Group extends Area {
 const MAX_PLACES_PER_CELL = 100;
 
 export class TableRebuilder {
+  /** The delimiters of the parts of which nothing is shown. */
+  readonly hiddenParts: Address[] = [];
   readonly #layout: Layout;
   /** The lines of the field in the order of the sequence, and the index of each. */
   readonly #stored: readonly Line[];
@@ -100,6 +102,10 @@ export class TableRebuilder {
 
     const lines = new Set(linesOf(table));
     const shownParts = stored.filter((each) => each.lines.some((line) => lines.has(line)));
+    for (const each of stored) {
+      if (shownParts.includes(each) || each.lines.some(({ spans }) => spans.length > 0)) continue;
+      this.hiddenParts.push(...each.lines.flatMap(delimitersOf));
+    }
     const main = (shownParts.length > 0 ? shownParts : stored).reduce((a, b) =>
       b.age < a.age ? b : a,
     );
@@ -259,9 +265,23 @@ export class TableRebuilder {
   /** Takes a block out of the tree, with the containers that it leaves empty. */
   #detach(block: Entry): void {
     const parent = block.parent as Entry;
-    parent.children.splice(parent.children.indexOf(block), 1);
+    const index = parent.children.indexOf(block);
+    parent.children.splice(index, 1);
     this.#layout.entries.delete(block.identity as Item);
     if (parent.children.length === 0 && parent.parent) this.#detach(parent);
+    else this.#reunite(parent, index);
+  }
+
+  /** Joins the halves of a container that a part had split, as a parse will once the table is stored. */
+  #reunite(parent: Entry, index: number): void {
+    const [first, second] = [parent.children[index - 1], parent.children[index]];
+    if (!first?.record || first.record !== second?.record || first.line || second.line) return;
+    const seam = first.children.length;
+    parent.children.splice(index, 1);
+    this.#layout.entries.delete(second.identity as Item);
+    adopt(first, [...first.children, ...second.children.splice(0)]);
+    first.delimiters = [...first.delimiters, ...second.delimiters];
+    this.#reunite(first, seam);
   }
 
   /** Compares the `shown` lines with those of the `main` part, and with `all` that the table stores. */
@@ -279,7 +299,7 @@ export class TableRebuilder {
     const leftovers = [
       ...delimiters,
       ...all.flatMap(({ strays }) => strays),
-      ...hidden.flatMap(({ open, close }) => [open, close].filter((each) => each !== undefined)),
+      ...hidden.flatMap(delimitersOf),
     ];
     return {
       staying,
@@ -289,6 +309,10 @@ export class TableRebuilder {
       hiddenRecords: hidden.flatMap(({ entry }) => entry.record ?? []),
     };
   }
+}
+
+function delimitersOf({ open, close }: Line): Address[] {
+  return [open, close].filter((each) => each !== undefined);
 }
 
 /** The rows or the columns that a table shows. */
