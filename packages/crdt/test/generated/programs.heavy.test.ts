@@ -36,7 +36,7 @@ simulation(
   "an editor stores each command's result, however its content began",
   {
     seeds: 400,
-    minSeeds: 40,
+    minSeeds: 200,
     evidence: reaches(
       'prunedStart',
       'secondUser',
@@ -86,6 +86,20 @@ it.each([
   ['an edited copy may become a new item if its list changes its length', 49_485_284],
 ])('%s', async (_, seed) => {
   expect((await runSchema(seed)).edits).toBeGreaterThan(0);
+});
+
+it.each([
+  ['surviving text that gets a record stays one block', 239_821_637],
+  ['a deletion before a table leaves its surviving text in its cell', 239_821_889],
+  ['surviving text stays in its half of a split container', 1_024_339_358],
+  ['closing a line does not join it to the unclosed one before it', 1_024_341_095],
+  ['a hidden row does not split the paragraph around it', 1_024_340_737],
+  ['a hidden cell does not split the container around it', 1_024_340_912],
+  ['a cell that is shown elsewhere does not split the container around it', 707_125_837],
+  ['a row that moves to another table keeps its text in one block', 707_124_578],
+  ['a mark that ended in a deleted block covers the same text on every replica', 1_024_339_331],
+])('%s', async (_, seed) => {
+  expect((await runEditors(seed)).secondUser).toBe(1);
 });
 
 it('a block that is added after a moved line without delimiters appears after that line', async () => {

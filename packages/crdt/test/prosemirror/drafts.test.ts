@@ -48,6 +48,25 @@ it('two users who insert a paragraph before such text add no blank one', async (
   expect(users[0].shown).toBe('p("a") p("n") p("n") p("X") p("c")');
 });
 
+it('text that survived in a container gets no blank block before it', async () => {
+  const [ann, ben] = await start([p('a'), quote(p('b'), p('c'), p('d'))]);
+  ann.edit((tr) => tr.delete(7, 10));
+  ben.edit((tr) => tr.insertText('X', 9));
+  sync(ann, ben);
+  ann.document.change(({ body }) => body.at(1).children.at(1).attrs.set('align', 'right'));
+  expect(ann.shown).toBe('p("a") quote(p("b"), p("X"), p("d"))');
+});
+
+it('a block that replaces the end of a formatted range looks the same to every user', async () => {
+  const [ann, ben] = await start([p('ab'), p('c')]);
+  ann.edit((tr) => tr.addMark(1, 3, schema.mark('bold')));
+  ann.edit((tr) => tr.split(2));
+  ann.document.change(({ body }) => body.delete(1));
+  ann.document.change(({ body }) => body.insert(1, { type: 'p', text: 'n' }));
+  sync(ann, ben);
+  expect(ann.document.value.body).toEqual(ben.document.value.body);
+});
+
 it('the halves of a split container are separate blocks', async () => {
   const [ann, ben] = await start([p('a'), quote(p('b'))]);
   ann.document.change(({ body }) => body.push({ type: 'p', text: 'c' }));
