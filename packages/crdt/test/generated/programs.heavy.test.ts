@@ -93,7 +93,6 @@ it.each([
   ['a deletion before a table leaves its surviving text in its cell', 239_821_889],
   ['surviving text stays in its half of a split container', 1_024_339_358],
   ['closing a line does not join it to the unclosed one before it', 1_024_341_095],
-  ['a hidden row does not split the paragraph around it', 1_024_340_737],
   ['a hidden cell does not split the container around it', 1_024_340_912],
   ['a cell that is shown elsewhere does not split the container around it', 707_125_837],
   ['a row that moves to another table keeps its text in one block', 707_124_578],

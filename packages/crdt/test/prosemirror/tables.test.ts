@@ -288,22 +288,6 @@ describe('a deleted or undone row', () => {
     expect(merged(ann, ben)).toBe('Item Count Price | Ink 3 12 | - - -');
   });
 
-  it('that is hidden with its table does not keep two paragraphs from joining', async () => {
-    const [ann, ben] = await open();
-    const line = (text: string): Node => SCHEMAS.blocks.node('p', null, SCHEMAS.blocks.text(text));
-    ann.edit((tr) => tr.insert(tr.doc.content.size, line('b')));
-    sync(ann, ben);
-    ben.at(1, 0, tables.addRowAfter);
-    ann.edit((tr) => tr.insert(0, line('a')));
-    ann.edit((tr) => tr.delete(3, tr.doc.content.size - 3));
-    sync(ann, ben);
-    expect(ann.shown).toBe('p("a") p("b")');
-
-    ann.edit((tr) => tr.join(3));
-    sync(ann, ben);
-    expect([ann.shown, ben.shown]).toEqual(['p("ab")', 'p("ab")']);
-  });
-
   it('keeps its place through pruning', async () => {
     const [ann, ben] = await open();
     ann.at(1, 0, tables.deleteRow);

@@ -14,7 +14,6 @@ import type { Plain } from '../../encoding/plain.ts';
 import { takeMark } from './block-tree.ts';
 import { liveMarks } from './live-marks.ts';
 import {
-  type Address,
   AFTER_KEY,
   addressAt,
   CLOSE,
@@ -22,7 +21,6 @@ import {
   deletedKey,
   FIRST,
   idOf,
-  indexOf,
   LAST,
   MOVE_MARK,
   OPEN,
@@ -139,18 +137,6 @@ export function applyMoves(
     }
     valid = reached;
   }
-}
-
-/** Leaves out the delimiters that have these addresses. */
-export function withoutDelimiters(
-  state: State,
-  pieces: readonly Piece[],
-  delimiters: readonly Address[],
-): Piece[] {
-  const byIndex = Map.groupBy(delimiters, (address) => indexOf(state, address));
-  const isListed = ({ strand: { item, key }, index }: Piece): boolean | undefined =>
-    byIndex.get(index)?.some(({ strand }) => strand.item === item && strand.key === key);
-  return pieces.filter((piece) => !isListed(piece));
 }
 
 /** Performs the moves to the `valid` slots. Returns the pieces in order, and the slots that it reached. */

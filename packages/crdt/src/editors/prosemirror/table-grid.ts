@@ -16,7 +16,7 @@ import { type Item, latest } from '../../document/state/contents.ts';
 import type { State } from '../../document/state/state.ts';
 import { ancestryOf, type Entry, type Grid, type Line, linesOf } from './block-tree.ts';
 import type { Layout } from './layout.ts';
-import { type Address, ATTRS_KEY, isEqual } from './sequence.ts';
+import { ATTRS_KEY, isEqual } from './sequence.ts';
 import { type Geometry, measure, measureChanged } from './table-geometry.ts';
 import {
   Axis,
@@ -28,15 +28,8 @@ import {
 } from './table-keys.ts';
 import { TableRebuilder } from './table-rebuilder.ts';
 
-interface Arranged {
-  /** The tables that were rebuilt, inner ones first. */
-  readonly rebuilt: Entry[];
-  /** The delimiters of the parts of tables of which nothing is shown. */
-  readonly hiddenParts: readonly Address[];
-}
-
-/** Gives the tables of a new parse their grids. */
-export function arrangeTables(layout: Layout): Arranged {
+/** Gives the tables of a new parse their grids. Returns those that it has rebuilt, inner ones first. */
+export function arrangeTables(layout: Layout): Entry[] {
   const { state, entries, editedTables } = layout;
   const isTable = ({ line, record }: Entry): boolean =>
     !line && isKeyedTable(state, record) && !editedTables.has(record as Item);
@@ -56,7 +49,7 @@ export function arrangeTables(layout: Layout): Arranged {
     if (rebuilder.rebuild(parts)) rebuilt.push(table);
   }
   if (rebuilder) layout.lines = linesOf(layout.root);
-  return { rebuilt, hiddenParts: rebuilder?.hiddenParts ?? [] };
+  return rebuilt;
 }
 
 /** Collects the rows that a patch of the layout changes (layout-patcher.ts), to check them afterwards. */
@@ -79,8 +72,7 @@ export class ChangedTables {
 
   /** Updates the grids. Returns false if a table must be rebuilt, which takes a parse. */
   check(layout: Layout): boolean {
-    // The change may have made a hidden part visible.
-    if (this.#needsParse || (this.#rows.size > 0 && layout.hiddenParts.length > 0)) return false;
+    if (this.#needsParse) return false;
     for (const [table, rows] of this.#rows) {
       if (layout.editedTables.has(table.record as Item)) continue;
       if (!isKeyedTable(layout.state, table.record)) return false;

@@ -8,7 +8,7 @@
  * 3. Cells that overlap become one cell, which covers their bounding rectangle and has all their blocks.
  *    That happens if two users fill one empty cell, or merge different cells with the same neighbour.
  * 4. A place without a cell gets a *vacant* one, which has no record and no line.
- * 5. A table that is stored in several parts is shown where its oldest cell is. The other parts leave no gap.
+ * 5. A table that is stored in several parts is shown where its oldest cell is. The others split no container.
  *
  * Invariant: only blank cells are left out.
  */
@@ -46,8 +46,6 @@ interface Group extends Area {
 const MAX_PLACES_PER_CELL = 100;
 
 export class TableRebuilder {
-  /** The delimiters of the parts of which nothing is shown. */
-  readonly hiddenParts: Address[] = [];
   readonly #layout: Layout;
   /** The lines of the field in the order of the sequence, and the index of each. */
   readonly #stored: readonly Line[];
@@ -102,10 +100,6 @@ export class TableRebuilder {
 
     const lines = new Set(linesOf(table));
     const shownParts = stored.filter((each) => each.lines.some((line) => lines.has(line)));
-    for (const each of stored) {
-      if (shownParts.includes(each) || each.lines.some(({ spans }) => spans.length > 0)) continue;
-      this.hiddenParts.push(...each.lines.flatMap(delimitersOf));
-    }
     const main = (shownParts.length > 0 ? shownParts : stored).reduce((a, b) =>
       b.age < a.age ? b : a,
     );
@@ -299,7 +293,7 @@ export class TableRebuilder {
     const leftovers = [
       ...delimiters,
       ...all.flatMap(({ strays }) => strays),
-      ...hidden.flatMap(delimitersOf),
+      ...hidden.flatMap(({ open, close }) => [open, close].filter((each) => each !== undefined)),
     ];
     return {
       staying,
@@ -309,10 +303,6 @@ export class TableRebuilder {
       hiddenRecords: hidden.flatMap(({ entry }) => entry.record ?? []),
     };
   }
-}
-
-function delimitersOf({ open, close }: Line): Address[] {
-  return [open, close].filter((each) => each !== undefined);
 }
 
 /** The rows or the columns that a table shows. */

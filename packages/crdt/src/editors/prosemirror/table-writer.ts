@@ -76,8 +76,6 @@ export class TableWriter {
   prepare(blocks: Iterable<Entry>, isPadded?: (table: Entry) => boolean): boolean {
     const { layout } = this.#writer;
     const { root } = layout;
-    // The parse leaves hidden parts out, but would show them in a table that is being edited.
-    this.#writer.erase(layout.update().hiddenParts);
     const tables = new Set<Item>();
     for (const block of blocks) {
       const { record, identity, grid } = block;
