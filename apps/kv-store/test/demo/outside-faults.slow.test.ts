@@ -40,8 +40,13 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
     expect.poll(() => page.locator(selector).textContent(), WITHIN).toContain(words);
   async function nodesThatAre(role: string) {
     await shows('h1', 'nodes are healthy');
-    const { nodes } = await untilState(demo, () => true);
-    return nodes.filter(({ status }) => status?.role === role);
+    // A leader that has just been resumed still reports that role, until it hears of its successor.
+    const { nodes } = await untilState(demo, ({ nodes }) => {
+      const running = nodes.filter(({ state }) => state === 'running');
+      const others = running.filter(({ status }) => status?.role !== 'follower');
+      return others.length === 1 && others[0]!.status?.role === 'leader';
+    });
+    return nodes.filter(({ state, status }) => state === 'running' && status?.role === role);
   }
 
   it('offers to restart a node that is killed during the import, and loses nothing', async () => {
