@@ -1,4 +1,4 @@
-/** The sagas of `golden/throttles-1.json`, which `play` generated. */
+/** The sagas of `golden/throttle-periods-1.json`, which `play` generated. */
 import { type Definition, type StepCall, saga, throttle } from '../src/index.ts';
 import type { StoredRecord } from './golden-jobs.ts';
 import { sharedJournal } from './unit/shared-journal.ts';

@@ -40,7 +40,7 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
     expect.poll(() => page.locator(selector).textContent(), WITHIN).toContain(words);
   async function nodesThatAre(role: string) {
     await shows('h1', 'nodes are healthy');
-    // A leader that has just been resumed still reports that role, until it hears of its successor.
+    // A leader that has just been resumed still reports that role, until it receives a higher term.
     const { nodes } = await untilState(demo, ({ nodes }) => {
       const running = nodes.filter(({ state }) => state === 'running');
       const others = running.filter(({ status }) => status?.role !== 'follower');

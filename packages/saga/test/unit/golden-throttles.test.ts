@@ -4,10 +4,14 @@ import type { StoredRecord } from '../golden-jobs.ts';
 import { play, shop } from '../golden-throttles.ts';
 import { sharedJournal } from './shared-journal.ts';
 
-const file = new URL('../golden/throttles-1.json', import.meta.url);
-const kept = JSON.parse(readFileSync(file, 'utf8')) as StoredRecord[];
+const golden = (name: string): StoredRecord[] =>
+  JSON.parse(readFileSync(new URL(`../golden/${name}.json`, import.meta.url), 'utf8'));
 
-it('golden throttled sagas continue by priority, under the stored count', async () => {
+it.each([
+  ['under the stored count', 'throttle-periods-1', 1],
+  ['under a new count if the stored one names no period', 'throttles-1', 0],
+])('golden throttled sagas continue by priority, %s', async (_, name, firstMinute) => {
+  const kept = golden(name);
   const { place, join, journal } = await sharedJournal();
   for (const { stream, ...record } of kept) await journal.append([{ stream, records: [record] }]);
 
@@ -18,13 +22,13 @@ it('golden throttled sagas continue by priority, under the stored count', async 
   await join(sagas, { leaseMs: 15_000 });
   await place.clock.run(180_000);
   expect(calls).toEqual([
-    ['paid', 1, 1],
-    ['free', 1, 2],
+    ['paid', 1, firstMinute],
+    ['free', 1, firstMinute + 1],
   ]);
 });
 
 it('the current code writes their histories, counts and index entries', async () => {
   const ofThrottles = (records: StoredRecord[]) =>
     records.filter(({ stream }) => /^saga(:|-index|-receipt\/throttle)/.test(stream));
-  expect(ofThrottles(await play())).toEqual(ofThrottles(kept));
+  expect(ofThrottles(await play())).toEqual(ofThrottles(golden('throttle-periods-1')));
 });
