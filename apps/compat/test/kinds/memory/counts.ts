@@ -1,10 +1,13 @@
-/** Two counts that stand for memory. Unlike the size of the heap, they do not depend on the compiler. */
+/** Two counts that stand for memory. Unlike the size of the heap, they are the same in every run. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Reader } from '@ds/storage';
 import type { MemoryStore } from '@ds/storage/memory';
 import { onTestFinished } from 'vitest';
 
+// A function that waits for an optimizing compiler keeps its closure reachable, and on a busy machine
+// that can be a closed client with all of its maps.
+setFlagsFromString('--no-maglev --no-turbofan');
 setFlagsFromString('--expose-gc');
 const collectGarbage: () => void = runInNewContext('gc');
 
