@@ -61,14 +61,11 @@ export async function runOlderEditor(seed: number): Promise<{ stored: number; re
   };
 
   // The halves of a container that concurrent edits have split share the start of their keys. They
-  // become one again when the blocks between them go. A vacant cell gets a new key when an edit stores
-  // its table, so empty cells are known by their order.
-  const nodesOf = (blocks: readonly Block[]): Set<string> => {
-    const empty = blocks.filter(({ type, children }) => type === 'table_cell' && !children.length);
-    const nameOf = (block: Block) =>
-      empty.includes(block) ? empty.indexOf(block) : older.document.keyOf(block).match(/\d+\.\d+/);
-    return new Set(blocks.map((block) => `${block.type} ${nameOf(block)}`));
-  };
+  // become one again when the blocks between them go.
+  const nodesOf = (blocks: readonly Block[]): Set<string> =>
+    new Set(
+      blocks.map((block) => `${block.type} ${older.document.keyOf(block).match(/\d+\.\d+/)}`),
+    );
 
   for (let step = 0; step < STEPS; step += 1) {
     if (choose.oneIn(4)) sync();

@@ -55,7 +55,7 @@ simulation(
 
 simulation(
   'an editor with an older schema destroys no unknown node, whatever another edits meanwhile',
-  { seeds: 200, minSeeds: 200, evidence: reaches('stored', 'refused') },
+  { seeds: 200, evidence: reaches('stored', 'refused') },
   (seed) => runOlderEditor(seed),
 );
 

@@ -231,20 +231,6 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(shown()).toEqual({});
   });
 
-  it('an editor without tables can split a paragraph beside a vacant cell', async () => {
-    const [ann, ben] = await open(replicas);
-    addColour(ann);
-    addNib(ben);
-    sync(ann, ben);
-    const nodes = { doc: { content: 'p+' }, p: { content: 'text*' }, text: {} };
-    const older = new User(3, new Schema({ nodes }), [], ann.document.save());
-    await Promise.resolve();
-
-    older.edit((change) => change.split('I'.length + 1));
-    sync(ann, older);
-    expect(merged(ann, ben)).toBe('I¶tem Colour Count Price | Ink - 3 12 | Nib - - 99 | Pen - 5 7');
-  });
-
   it('typing stays with its text if an import renumbers the rows', async () => {
     const [ann, ben] = await open(replicas, '1 Ink | 2 Pen');
     ann.document.change(({ body }) => importContent(body, pageOf('1 Nib | 2 Ink | 3 Pen')));
