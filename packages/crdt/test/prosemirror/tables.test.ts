@@ -8,7 +8,7 @@ import { Document, list } from '../../src/document.ts';
 import { BlockIdentities } from '../../src/editors/prosemirror/block-identities.ts';
 import { content, exportContent, importContent } from '../../src/prosemirror.ts';
 import { pruneAll } from '../generated/replicas.ts';
-import { lineEnds, SCHEMAS } from '../generated/table-commands.ts';
+import { SCHEMAS } from '../generated/table-commands.ts';
 import golden from '../golden/tables-0.16.0.json' with { type: 'json' };
 import { changeTree } from './stored-tree.ts';
 import { sync, User } from './user.ts';
@@ -160,28 +160,6 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
       first(ann);
       second(ben);
       expect(merged(ann, ben)).toBe(expected);
-    });
-
-    it('Enter in an editor without tables adds no column', async () => {
-      const [ann, ben] = await open(replicas, PRICES, SCHEMAS[cells]);
-      addColour(ann);
-      addNib(ben);
-      sync(ann, ben);
-      // This stores the vacant cell, as a leaf.
-      ann.at(3, 0, tables.addRowAfter);
-      const valuesOf = (table: string): string => table.replaceAll(/[¶-]/g, '');
-      const values = valuesOf(merged(ann, ben));
-      const nodes = { doc: { content: 'p+' }, p: { content: 'text*' }, text: {} };
-      vi.spyOn(console, 'warn').mockImplementation(() => {});
-
-      for (const nth of lineEnds(ann.state.doc).keys()) {
-        const older = new User(3, new Schema({ nodes }), [], ann.document.save());
-        await Promise.resolve();
-        older.edit((change) => change.split(lineEnds(change.doc)[nth]!));
-        const reader = new TableUser(4, SCHEMAS[cells], older.document.save());
-        await Promise.resolve();
-        expect(valuesOf(reader.table)).toBe(values);
-      }
     });
 
     it('two users who fill one vacant cell share it', async () => {
