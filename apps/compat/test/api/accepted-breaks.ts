@@ -7,24 +7,8 @@ export interface AcceptedBreak {
 }
 
 export const ACCEPTED_BREAKS: readonly AcceptedBreak[] = [
-  { at: /WorkerCacheOptions\.name$/, listedAs: '`serveCache` and `connectCache` require a `name`' },
-  { at: / Pruning\.open$/, listedAs: 'A `Pruning` of your own' },
-  { at: /RoomMessage\.acceptsCompressed$/, listedAs: 'First upgrade every process to 0.15.0' },
-  { at: / Projection\.acceptsTrimmedHistory$/, listedAs: '`acceptsTrimmedHistory: true`' },
-  { at: /^@ds\/kv update\(\)/, listedAs: 'Return `DELETE`' },
   {
-    at: /(EtcdKvOptions\.prefix|PostgresKvOptions\.schema)$/,
-    listedAs: '`connectEtcdKv` requires a `prefix`, and `openPostgresKv` a `schema`',
+    at: /^@ds\/migrate .*(rollback|rollBackSavedDocument)/,
+    listedAs: '`rollBackSavedDocument` are gone',
   },
-  { at: /RaftCalls\.watch$/, listedAs: 'lacks `watch`' },
-  {
-    at: /DistributedLimiter(View)?Options\.name$/,
-    listedAs: '`new DistributedLimiter` throws without a `name`',
-  },
-  { at: /IdempotentCallsOptions\.prefix$/, listedAs: '`SharedIdempotentCalls` require a `prefix`' },
-  {
-    at: /^@ds\/storage-btree (Btree\w+\.begin|Transaction\.(commit|rollback|uses|\[dispose\]))$/,
-    listedAs: 'The B+tree has no `begin`',
-  },
-  { at: /LocalTransportOptions\.network$/, listedAs: '`openTabTransport` requires a `network`' },
 ];

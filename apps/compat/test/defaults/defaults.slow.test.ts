@@ -7,15 +7,7 @@ import { missingFromUpgradeGuide } from '../api/upgrade-guide.ts';
 import { changesSince, extract, extractFile, type Recording } from './extract.ts';
 
 /** The intended changes, each with the words by which UPGRADING.md lists it. */
-const ACCEPTED: Readonly<Record<string, string>> = {
-  '@ds/cluster SharedLimiterOptions.whenUnavailable': "pass `whenUnavailable: 'local'`",
-  '@ds/ratelimit DistributedLimiterOptions.whenUnavailable': "pass `whenUnavailable: 'local'`",
-  '@ds/ratelimit PostgresLimiterOptions.whenUnavailable': "pass `whenUnavailable: 'local'`",
-  '@ds/ratelimit RedisLimiterOptions.whenUnavailable': "pass `whenUnavailable: 'local'`",
-  '@ds/ratelimit WorkerLimiterOptions.whenUnavailable': "pass `whenUnavailable: 'local'`",
-  '@ds/ratelimit GateOptions.timeoutMs': 'The middleware waits 10 s',
-  '@ds/ratelimit RedisLimiterOptions.timeoutMs': '1 s instead of 250 ms',
-};
+const ACCEPTED: Readonly<Record<string, string>> = {};
 const GOLDEN = join(import.meta.dirname, 'golden');
 
 if (RECORDED_RELEASE !== undefined) {

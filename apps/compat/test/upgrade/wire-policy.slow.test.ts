@@ -14,9 +14,9 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /**
  * One for each way in which a member is recognized: it asks for our release without naming its own,
- * or it states a lower number than its own. The transport refuses still older ones.
+ * it states a lower number than its own, or it states its own. The transport refuses still older ones.
  */
-const TOO_OLD = { '0.7.0': '0.14.0 or earlier', '0.14.0': '0.14.0 or earlier' };
+const TOO_OLD = { '0.7.0': '0.14.0 or earlier', '0.14.0': '0.14.0 or earlier', '0.15.0': '0.15.0' };
 const RELEASES = [...Object.keys(TOO_OLD), PREVIOUS_RELEASE];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';

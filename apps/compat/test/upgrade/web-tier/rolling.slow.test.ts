@@ -42,8 +42,8 @@ async function createNodes() {
 
   const source = (name: string) => join(import.meta.dirname, name);
   extractRelease(PREVIOUS_RELEASE, join(work, 'release'));
-  await bundle(source('assembled-node.ts'), join(work, 'release'), join(work, 'old.mjs'));
-  await bundle(source('serving-node.ts'), ROOT, join(work, 'new.mjs'));
+  await bundle(source('node.ts'), join(work, 'release'), join(work, 'old.mjs'));
+  await bundle(source('node.ts'), ROOT, join(work, 'new.mjs'));
   const addresses = Object.entries(await freeAddresses(MEMBERS));
   const peers = Object.fromEntries(addresses.map(([id, url]) => [id, url.replace('ws:', 'wss:')]));
   const tls = selfSigned(work);
@@ -128,7 +128,6 @@ test.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
 
     await progress();
     for (const self of MEMBERS) await restart(self, 'new').then(progress);
-    // Only the new release serves a journal's reads.
     const written = [...acknowledged];
     const read = (await Array.fromAsync(journal.read())).flat().map(({ data }) => data);
     expect(read).toEqual(expect.arrayContaining(written));
