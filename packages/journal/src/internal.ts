@@ -17,7 +17,7 @@ export {
   isMaintenanceCommand,
   notLaterThan,
 } from './replicated/commands.ts';
-export { withDeletionCondition } from './replicated/deletion-condition.ts';
+export { withEnforcedCondition } from './replicated/deletion-condition.ts';
 export { journalTimeOf } from './replicated/machine-reads.ts';
 export { decodeQuery as decodeJournalQuery, withoutContents } from './replicated/read-messages.ts';
 export {

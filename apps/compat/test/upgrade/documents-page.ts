@@ -35,7 +35,7 @@ function hasImage(name: string): Promise<boolean> {
 
 async function shareStorage(): Promise<object> {
   const images: boolean[] = [];
-  // The older tab's 201 updates make its next open compact the log, which drops the image.
+  // The older tab's 201 updates make its next open compact the log, and write a new image.
   for (const [release, words, updates] of [
     [released, 'a'.repeat(2_000), 1],
     [current, 'b', 1],

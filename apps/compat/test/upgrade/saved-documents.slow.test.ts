@@ -6,7 +6,6 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ManualClock } from '@ds/clock/memory';
 import { BROWSERS, BrowserRun, lacksBrowser } from '@ds/internal/browsers';
 import { openJournal } from '@ds/journal';
-import { migrate } from '@ds/migrate';
 import { MemoryStore } from '@ds/storage/memory';
 import { openLsm } from '@ds/storage-lsm';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -73,7 +72,7 @@ describe.skipIf(isSkipped)('documents beside the previous release', { timeout: 2
     return () => rmSync(directory, { recursive: true, force: true });
   }, 120_000);
 
-  it('a store and a pruned save open in the previous release after a rollback, and again in ours', async () => {
+  it('a store and a pruned save open in the previous release, and again in ours', async () => {
     const data = join(directory, 'data');
     mkdirSync(data);
     const visitStore = async (release: Release, words: string): Promise<string> => {
@@ -97,27 +96,12 @@ describe.skipIf(isSkipped)('documents beside the previous release', { timeout: 2
     const loadOwn = () =>
       released.Document.load(readFileSync(join(data, 'own')), optionsOf(released));
 
-    const isRefused = expect.objectContaining({ code: 'CRDT_FORMAT' });
-    expect(loadOwn).toThrow(isRefused);
-    {
-      await using store = await openLsm(join(data, 'rooms'));
-      const rooms = new released.Rooms({
-        transport: new MemoryNetwork().join('server'),
-        store,
-        access,
-      });
-      expect(() => rooms.read('a')).toThrow(isRefused);
-      await rooms.close();
-    }
-
-    const { units } = await migrate({ directory: data, rollback: true });
-    expect(units.map(({ status }) => status)).toEqual(['converted', 'converted']);
     expect([loadOwn().value, loadOwn().updateSince()]).toEqual([own.value, own.updateSince()]);
     expect(await visitStore(released, '!')).toBe(PAGE + PAGE);
     expect(await visitStore(current, '')).toBe(`${PAGE}${PAGE}!`);
   });
 
-  it('a journal with attachments needs no conversion in either direction', async () => {
+  it('a journal with attachments opens in both releases', async () => {
     const clock = new ManualClock();
     await using journal = await openJournal({ store: new MemoryStore(), clock });
     await visit(current, { journal }, clock, PAGE);
@@ -155,7 +139,7 @@ describe.skipIf(isSkipped)('documents beside the previous release', { timeout: 2
       run.launch(`/page?${query}`);
       const note = `${'a'.repeat(2_000)}b${'c'.repeat(201)}defg`;
       expect(await run.next()).toEqual({
-        storage: { images: [false, true, true, false, true], notes: [note, note] },
+        storage: { images: [true, true, true, true, true], notes: [note, note] },
         joined: ['!', '!!', '!', '!!'].map((end) => PAGE + end),
       });
     },

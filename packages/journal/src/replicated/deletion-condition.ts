@@ -1,27 +1,21 @@
 /**
- * Switches the condition of a deletion, its `throughPosition`, off and on in a command.
+ * The condition of a deletion, its `throughPosition`, has two forms in a command:
  *
  *     enforced:   ['delete', stream, position]
  *     suspended:  ['delete', stream, null, position]
  *
- * A member of the previous release reads nothing after the stream, and so deletes it in either case. Members
- * of this release do the same with a suspended condition. So the replicas of a mixed group stay equal as
- * long as their log has only that form.
+ * Members ignore a suspended condition, so a stored log that has one replays as it was first applied.
  */
-import { encodeOperation, type Operation, splitOperation } from './commands.ts';
+import { encodeOperation, splitOperation } from './commands.ts';
 
 /**
- * Returns a deletion with its condition enforced or suspended, and any other command as it is.
- * @param isEnforced called only for a deletion that has a condition
+ * Returns a deletion with its suspended condition enforced, and any other command as it is.
  * @throws {SyntaxError} among others, for a malformed command
  */
-export function withDeletionCondition(command: Uint8Array, isEnforced: () => boolean): Uint8Array {
+export function withEnforcedCondition(command: Uint8Array): Uint8Array {
   const parts = splitOperation(command);
   if (!Array.isArray(parts?.json)) return command;
-  const [name, stream, enforced, suspended] = parts.json;
-  const position = enforced ?? suspended;
-  if (name !== 'delete' || position === undefined) return command;
-
-  const operation = isEnforced() ? [name, stream, position] : [name, stream, null, position];
-  return encodeOperation(operation as unknown as Operation, parts.now);
+  const [name, stream, , suspended] = parts.json;
+  if (name !== 'delete' || suspended === undefined) return command;
+  return encodeOperation([name, stream, suspended], parts.now);
 }
