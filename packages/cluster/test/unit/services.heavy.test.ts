@@ -5,7 +5,11 @@ import { reserve } from '@ds/ratelimit/internal';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore one model holds for the limiters of both packages
-import { ALGORITHMS, checkHistory } from '../../../ratelimit/test/conformance/histories.ts';
+import {
+  ALGORITHMS,
+  checkHistory,
+  checkLargeHistories,
+} from '../../../ratelimit/test/conformance/histories.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
@@ -135,7 +139,9 @@ describe('a rate limiter', () => {
     await using cluster = new SimulatedCluster({ options });
     const [, , client] = await processesOf(cluster);
     const open = (policy: SharedLimiterOptions) => openRateLimiter(client, 'api', policy);
-    await checkHistory({ open, run: (call) => cluster.run(Promise.resolve(call)) }, algorithm, 1);
+    const run = <T>(call: T | Promise<T>) => cluster.run(Promise.resolve(call));
+    await checkHistory({ open, run }, algorithm, 1);
+    await checkLargeHistories({ open, run }, algorithm, 1);
   });
 
   it('starts no block while a request of another process may yet be refunded', async () => {

@@ -39,6 +39,19 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect((await limiter.decide('a')).allowed).toBe(false);
     });
 
+    it('the largest penalty denies the largest limit, until a reset', async () => {
+      const { limiter } = await create({ limit: 1, per: 'month' });
+      await limiter.penalize('a', Number.MAX_SAFE_INTEGER);
+      expect(await limiter.decide('a', { limit: 1_779_199_852 })).toEqual({
+        allowed: false,
+        remaining: 0,
+        retryAfterMs: expect.toSatisfy((ms) => Number.isSafeInteger(ms) && ms > 2 ** 52),
+        resetAfterMs: Number.MAX_SAFE_INTEGER,
+      });
+      await limiter.reset('a');
+      expect((await limiter.decide('a', { limit: 1e9 })).remaining).toBe(999_999_999);
+    });
+
     it('a limit of one allows one', async () => {
       const { limiter } = await create({ limit: 1, windowMs: 3_600_000 });
       expect((await limiter.decide('a')).allowed).toBe(true);

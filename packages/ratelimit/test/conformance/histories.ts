@@ -2,8 +2,8 @@
  * Generated histories of changing limits, refunds, penalties and blocks, compared with a model. Every
  * back end runs them.
  *
- * The period is a day, and time passes in half days. The real time that passes on a server as well is
- * then too short to change a result.
+ * The period is at least a day, and time passes in half periods. The real time that passes on a server
+ * as well is then too short to change a result.
  */
 import assert from 'node:assert/strict';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
@@ -19,6 +19,23 @@ export type AlgorithmName = (typeof ALGORITHMS)[number];
 
 const DAY_MS = 86_400_000;
 const LIMITS = [3, 3, 5, 8, 12];
+
+/** The size of a history's numbers. */
+interface Scale {
+  readonly periodMs: number;
+  /** Multiplies every cost, and the limit of every call. */
+  readonly calls: number;
+  /** Multiplies the limits with which the limiters are opened, and so decides their ticks. */
+  readonly own: number;
+}
+
+const SMALL: Scale = { periodMs: DAY_MS, calls: 1, own: 1 };
+
+/** Takes the highest limit, over two periods, close to the bound. Each factor rounds differently. */
+function largeFactor(periodMs: number, seed: number): number {
+  const largest = Math.floor(2 ** 62 / (2 * periodMs) / Math.max(...LIMITS));
+  return largest - drawInteger(seededRandom(seed, 'factor'), 0, 1_000);
+}
 
 type Maybe<T> = T | Promise<T>;
 interface Subject {
@@ -37,6 +54,8 @@ export interface BackEnd {
   readonly isShared?: boolean;
   /** Lets time pass for the counts. Without it, no time passes. */
   advance?(ms: number): Maybe<unknown>;
+  /** Whether only `advance` lets time pass, so that even a large bucket gains no token by itself. */
+  readonly hasManualTime?: boolean;
   /** Completes a call, and whatever it has set off. */
   run?<T>(call: Maybe<T>): Promise<T>;
 }
@@ -85,12 +104,32 @@ class Usage {
   }
 }
 
+/** Like {@link checkHistory}, with limits of up to 1.78 billion a month. A sliding log has none. */
+export async function checkLargeHistories(
+  backEnd: BackEnd,
+  algorithm: AlgorithmName,
+  seed: number,
+  steps = 60,
+): Promise<void> {
+  if (algorithm === 'sliding-log') return;
+  for (const [days, opensLarge] of [
+    [15, false],
+    [7, true],
+  ] as const) {
+    const periodMs = days * DAY_MS;
+    const calls = largeFactor(periodMs, seed);
+    const scale = { periodMs, calls, own: opensLarge ? calls : 1 };
+    await checkHistory(backEnd, algorithm, seed, steps, scale);
+  }
+}
+
 /** @throws at the first result that differs from the model's */
 export async function checkHistory(
   backEnd: BackEnd,
   algorithm: AlgorithmName,
   seed: number,
   steps = 120,
+  scale: Scale = SMALL,
 ): Promise<void> {
   const { isShared = true, run = async (call) => call } = backEnd;
   const random = seededRandom(seed, 'history');
@@ -106,27 +145,29 @@ export async function checkHistory(
   const limiters: {
     limiter: Awaited<ReturnType<typeof backEnd.open>>;
     own: number;
-    days: number;
+    periods: number;
   }[] = [];
-  for (const [own, days] of policies as [number, number][]) {
-    const limiter = await run(backEnd.open({ limit: own, windowMs: days * DAY_MS, algorithm }));
-    limiters.push({ limiter, own, days });
+  for (const [own, periods] of policies as [number, number][]) {
+    const policy = { limit: own * scale.own, windowMs: periods * scale.periodMs, algorithm };
+    limiters.push({ limiter: await run(backEnd.open(policy)), own, periods });
   }
 
   const usages = new Map<string, Usage>();
   const blockedUntil = new Map<string, number>();
   const outcomes = new Set<boolean>();
-  let day = 0;
+  let now = 0;
   for (let step = 0; step < steps; step += 1) {
     if (backEnd.advance && random() < 0.1) {
-      day += 0.5;
-      await backEnd.advance(DAY_MS / 2);
+      now += 0.5;
+      await backEnd.advance(scale.periodMs / 2);
     }
-    const { limiter, own, days } = drawOne(random, limiters);
-    const key = `${drawOne(random, ['ada', 'bob'])} ${seed}`;
+    const { limiter, own, periods } = drawOne(random, limiters);
+    const key = `${drawOne(random, ['ada', 'bob'])} ${seed} ${scale.periodMs}`;
     const cost = drawInteger(random, 1, 3);
     const limit = random() < 0.3 ? own : drawOne(random, LIMITS);
-    const call = limit === own ? cost : { limit, cost };
+    const isOwn = limit * scale.calls === own * scale.own;
+    const scaled = { limit: limit * scale.calls, cost: cost * scale.calls };
+    const call = isOwn ? scaled.cost : scaled;
     const operation = drawOne(random, [
       ...Array(7).fill('decide'),
       'refund',
@@ -135,17 +176,22 @@ export async function checkHistory(
       'block',
       'reset',
     ]);
-    const where = `${algorithm}, seed ${seed}, step ${step}: ${operation} of ${cost} under ${limit}`;
+    const where = `${algorithm}, seed ${seed}, step ${step}: ${operation} of ${scaled.cost} under ${scaled.limit}`;
 
-    const usage = usages.get(`${days} ${key}`) ?? new Usage(algorithm);
-    usages.set(`${days} ${key}`, usage);
-    const room = limit - usage.usedAt(day / days);
-    const isBlocked = (blockedUntil.get(key) ?? 0) > day;
+    const usage = usages.get(`${periods} ${key}`) ?? new Usage(algorithm);
+    usages.set(`${periods} ${key}`, usage);
+    const room = limit - usage.usedAt(now / periods);
+    const isBlocked = (blockedUntil.get(key) ?? 0) > now;
     const allowed = !isBlocked && cost <= room;
     if (limiter.peek) {
       const seen = await run(limiter.peek(key, call));
-      const remaining = isBlocked ? 0 : Math.max(0, Math.floor(room));
-      assert.deepEqual([seen.allowed, seen.remaining], [allowed, remaining], `before ${where}`);
+      const remaining = isBlocked ? 0 : Math.max(0, Math.floor(room * scale.calls));
+      const unit = backEnd.hasManualTime ? 1 : scale.calls;
+      assert.deepEqual(
+        [seen.allowed, Math.floor(seen.remaining / unit)],
+        [allowed, Math.floor(remaining / unit)],
+        `before ${where}`,
+      );
     }
 
     if (operation === 'decide') {
@@ -153,15 +199,19 @@ export async function checkHistory(
       if (allowed) usage.add(cost, limit, true);
       outcomes.add(allowed);
     } else if (operation === 'refund' || operation === 'penalize') {
+      // Rounding may leave a full bucket a millionth of a token short. A real clock's next tick repays
+      // that. If time stands still, a penalty would refill at the former pace.
+      const isFull = algorithm === 'token-bucket' && room === limit;
+      if (isFull && scale !== SMALL && backEnd.hasManualTime) await run(limiter.refund(key));
       await run(limiter[operation as 'refund'](key, call));
       usage.add(operation === 'refund' ? -cost : cost, limit, false);
     } else if (operation === 'block' && limiter.block) {
       const duration = cost / 2 - 0.25;
-      await run(limiter.block(key, duration * DAY_MS));
-      blockedUntil.set(key, day + duration);
+      await run(limiter.block(key, duration * scale.periodMs));
+      blockedUntil.set(key, now + duration);
     } else if (operation === 'reset' && limiter.reset) {
       await run(limiter.reset(key));
-      usages.delete(`${days} ${key}`);
+      usages.delete(`${periods} ${key}`);
       blockedUntil.delete(key);
     }
   }
@@ -171,7 +221,8 @@ export async function checkHistory(
   let admitted = 0;
   for (let nth = 0; nth < 24; nth += 1) {
     const { limiter } = limiters[nth % 3 === 0 && isShared ? 1 : 0]!;
-    const decision = await run(limiter.decide(`cy ${seed}`, { limit: nth % 2 === 0 ? 4 : 9 }));
+    const call = { limit: (nth % 2 === 0 ? 4 : 9) * scale.calls, cost: scale.calls };
+    const decision = await run(limiter.decide(`cy ${seed}`, call));
     if (decision.allowed) admitted += 1;
   }
   assert.equal(admitted, 9, `${algorithm}: limits of 4 and 9 by turns`);

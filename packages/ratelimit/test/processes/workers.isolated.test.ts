@@ -5,7 +5,7 @@ import { nextQuotaMs } from '../../src/next-quota.ts';
 import { type Answer, type Batch, openExchange, SERVICE } from '../../src/processes/messages.ts';
 import { connectLimiter, serveLimiters, type WorkerLimiterOptions } from '../../src/processes.ts';
 import { reserve } from '../../src/reservations.ts';
-import { ALGORITHMS, checkHistory } from '../conformance/histories.ts';
+import { ALGORITHMS, checkHistory, checkLargeHistories } from '../conformance/histories.ts';
 import { testLogins } from '../conformance/login-suite.ts';
 import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
 import { FakeCluster, promptly } from './fake-cluster.ts';
@@ -39,6 +39,7 @@ it.each(ALGORITHMS)('%s follows the model as limits change', async (algorithm) =
   const open = (policy: object) =>
     connect(cluster, { ...policy, name: 'plans', per: undefined as never });
   await checkHistory({ open }, algorithm, 1);
+  await checkLargeHistories({ open }, algorithm, 1);
 });
 
 it('without a fallback, a call that the primary does not answer is rejected', async () => {

@@ -24,6 +24,12 @@ const BUGS: Record<
     'this.#paces[slot] = pace;',
     '',
   ],
+  'rounding costs a large bucket its last token': [
+    'localHistories',
+    'algorithms/token-bucket.ts',
+    'capacity <= MAX_DEBT ?',
+    'true ?',
+  ],
   'an owner counts each limit separately': [
     'distributedHistory',
     'leases/endpoint.ts',

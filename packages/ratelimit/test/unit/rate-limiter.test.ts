@@ -155,7 +155,8 @@ describe('invalid arguments are rejected', () => {
     [{ limit: 5, max: 7, per: 'minute' }, "no option 'max'"],
     [{ limit: 5, per: 'minute', burst: 9, algorithm: 'fixed-window' }, 'burst is for buckets'],
     [{ limit: 1e6, per: 'minute', algorithm: 'sliding-log' }, 'records each request'],
-    [{ limit: 1e12, per: 'month' }, 'out of range for exact counting'],
+    [{ limit: 1_779_199_853, per: 'month' }, 'must be at most 1779199852'],
+    [{ limit: 5, windowMs: 1e-4 }, 'use a longer one'],
   ])('%j', (options, sentence) => {
     expect(() => new RateLimiter(options as never)).toThrow(sentence);
   });
