@@ -9,6 +9,7 @@ import { findLogBug, plantedLogs } from './log/planted-logs.ts';
 import { findSharedLogBug, plantedSharedLogs } from './log/planted-shared-logs.ts';
 import { type PlantedBug, plantedBugs } from './schedules/planted-bugs.ts';
 import { replay, type ScheduleRun } from './schedules/run-schedule.ts';
+import { findBackupBug, plantedBackups } from './simulation/planted-backups.ts';
 import { findHeartbeatsBug, plantedHeartbeats } from './simulation/planted-heartbeats.ts';
 
 type Schedules = typeof import('./schedules/run-schedule.ts');
@@ -74,5 +75,6 @@ export async function run(options: PlantedOptions): Promise<{ bugs: Omit<Caught,
   for (const bug of plantedLogs) bugs.push(await findLogBug(bug, options));
   for (const bug of plantedSharedLogs) bugs.push(await findSharedLogBug(bug, options));
   for (const bug of plantedHeartbeats) bugs.push(await findHeartbeatsBug(bug, options));
+  for (const bug of plantedBackups) bugs.push(await findBackupBug(bug, options));
   return { bugs };
 }

@@ -16,6 +16,7 @@ import { runMembers } from './simulation/member-scenario.ts';
 import { REPLACEMENTS, runReplacement } from './simulation/replace-hosts-scenario.ts';
 import { runRollingDeploy } from './simulation/rolling-deploy-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
+import { runServiceBackups } from './simulation/service-backup-scenario.ts';
 
 /** Each resolves to the counters of one run, and rejects if the run violates a property. */
 const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
@@ -36,6 +37,7 @@ const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
   'deploy-restarts': (seed) => runDeployEvent(seed, variantOf(seed, DEPLOYS)),
   'replace-hosts': (seed) => runReplacement(seed, variantOf(seed, REPLACEMENTS)),
   backups: runBackups,
+  'service-backups': runServiceBackups,
   founders: runFounders,
   operator: runOperator,
   kv: async (seed) => ({ calls: (await runKv(seed)).length }),

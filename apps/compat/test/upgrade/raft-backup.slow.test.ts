@@ -54,7 +54,8 @@ async function createSite(cwd: string) {
     async follow(heading: string) {
       const section = page('runbook.md')
         .split('\n## ')
-        .find((each) => each.startsWith(heading))!;
+        .find((each) => each.startsWith(heading))!
+        .replaceAll(/^```sh only=ring.*?^```/gms, '');
       for (const [, line] of section.matchAll(/^npx ds-raft (.*)/gm))
         await node(`../bin.mjs ${line}`);
     },

@@ -12,6 +12,7 @@ import {
   runBackups,
   runOn,
 } from './backup-scenario.ts';
+import { runServiceBackups, type ServiceBackupRun } from './service-backup-scenario.ts';
 
 simulation(
   'a backup holds every command that was acknowledged before it, and restores as a new group',
@@ -22,6 +23,17 @@ simulation(
     },
   },
   runBackups,
+);
+
+simulation(
+  'a backup of a busy service is of one instant, or fails, although leaders are killed meanwhile',
+  {
+    seeds: 40,
+    evidence(runs: readonly ServiceBackupRun[]) {
+      expect(runs.some((run) => run.killedMeanwhile > 0 && run.failed === 0)).toBe(true);
+    },
+  },
+  runServiceBackups,
 );
 
 it('the simulation catches a backup without a linearizable read', async () => {
