@@ -1,6 +1,8 @@
 import { ManualClock } from '@ds/clock/memory';
+import { orAborted } from '@ds/internal';
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../../src/clients/watch.ts';
+import { createWatch, digestOf } from '../../src/clients/watch.ts';
+import { CODECS } from '../../src/member/codec.ts';
 import { HeldRequests } from '../../src/member/queries/held-requests.ts';
 import { WatchedQueries } from '../../src/member/queries/watched-queries.ts';
 import { collect, groupWorld } from './group-world.ts';
@@ -62,6 +64,44 @@ describe.each(['the leader', 'a follower', 'a client'])('a watch on %s', (entran
     expect(counts.queries).toBe(0);
   });
 
+  it('costs no more with 500 equal ones, which all get each answer', async () => {
+    const { world, watcher, counts, write } = await watching();
+    const watches = Array.from({ length: 500 }, () => collect(watcher.watch('x')));
+    await world.runFor(25_000);
+    expect(counts.queries).toBeLessThanOrEqual(8);
+
+    await write({ x: 1 });
+    await world.runFor(500);
+    expect(new Set(watches.map(({ seen }) => seen.join()))).toEqual(new Set(['0,1']));
+  });
+
+  it('begins with every acknowledged command, although an equal watch is behind', async () => {
+    const { watcher, write, settle } = await watching();
+    collect(watcher.watch('x'));
+    for (let x = 1; x <= 10; x += 1) {
+      await write({ x });
+      const { value } = await settle(watcher.watch('x')[Symbol.asyncIterator]().next());
+      expect(value).toBe(x);
+    }
+  });
+
+  it('is not affected when an equal watch is aborted, busy or abandoned', async () => {
+    const { world, watcher, write, settle } = await watching();
+    const stop = new AbortController();
+    const aborted = collect(watcher.watch('x', { signal: stop.signal }));
+    const busy = watcher.watch('x')[Symbol.asyncIterator]();
+    const { seen } = collect(watcher.watch('x'));
+    await settle(busy.next());
+
+    stop.abort();
+    for (const x of [1, 2]) {
+      await write({ x });
+      await world.runFor(500);
+    }
+    expect([aborted.seen.length <= 1, seen]).toEqual([true, [0, 1, 2]]);
+    expect((await settle(busy.next())).value).toBe(2);
+  });
+
   it('rests although its query reads the time', async () => {
     const { world, watcher } = await watching();
     const { seen } = collect(watcher.watch('now'));
@@ -91,6 +131,44 @@ it('equal watches share one run of their query', async () => {
   await settle(members.a!.propose({ y: 1 }));
   await world.runFor(500);
   expect([counts.queries, watches[49]!.seen]).toEqual([1, [0]]);
+});
+
+describe('a watch that joins an equal one', () => {
+  /** Each query waits until the test settles it, and each held request until it is aborted. */
+  function stepping() {
+    const clock = new ManualClock();
+    const queries: PromiseWithResolvers<Uint8Array>[] = [];
+    const watch = createWatch({
+      ...CODECS.json,
+      clock,
+      closed: new AbortController().signal,
+      query: () => queries[queries.push(Promise.withResolvers()) - 1]!.promise,
+      hold: (_query, _known, signal) => orAborted(new Promise(() => {}), signal),
+    });
+    const answer = (value: number) => {
+      queries.at(-1)!.resolve(CODECS.json.encode('', value));
+      return clock.run(1);
+    };
+    return { clock, queries, watch, answer };
+  }
+
+  it('ignores the answer of a query that began before it, and shares the next', async () => {
+    const { queries, watch, answer } = stepping();
+    const watches = [collect(watch('x')), collect(watch('x')), collect(watch('x'))];
+    await answer(1);
+    await answer(2);
+    expect(watches.map(({ seen }) => seen)).toEqual([[1, 2], [2], [2]]);
+    expect(queries).toHaveLength(2);
+  });
+
+  it('ignores the error of a query that began before it', async () => {
+    const { clock, queries, watch, answer } = stepping();
+    const [first, second] = [collect(watch('x')), collect(watch('x'))];
+    queries[0]!.reject(new Error('an older state'));
+    await clock.run(1);
+    await answer(2);
+    expect([String(await first.ended), second.seen]).toEqual(['Error: an older state', [2]]);
+  });
 });
 
 describe('a held request', () => {
@@ -148,10 +226,11 @@ describe('a held request', () => {
 it('watches beyond the number that can be held still get each change', async () => {
   const { world, members, connect, settle, until } = await groupWorld();
   const client = await connect('web');
-  const watches = Array.from({ length: 1_030 }, () => collect(client.watch('x')));
+  const names = ['x', ...Array.from({ length: 1_030 }, (_, at) => `x${at}`)];
+  const watches = names.map((name) => collect(client.watch(name)));
   await world.runFor(600);
 
-  await settle(members.a!.propose({ x: 1 }));
+  await settle(members.a!.propose(Object.fromEntries(names.map((name) => [name, 1]))));
   await until(() => watches.every(({ seen }) => seen.at(-1) === 1), 600);
   expect(await settle(client.query('x'))).toBe(1);
 });
