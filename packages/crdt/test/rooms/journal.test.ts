@@ -617,6 +617,28 @@ describe('servers that share a journal', () => {
 });
 
 describe('follow', () => {
+  it('needs no transport and no access, but one of them needs the other', async () => {
+    const site = new Site();
+    const { journal, clock } = site;
+    const rooms = new Rooms({ journal, clock });
+    const seen: string[][] = [];
+    const following = rooms.follow({
+      name: 'index',
+      saved: true,
+      handle: (_room, saved) => seen.push(titlesOf(saved.value(schema))),
+    });
+    const ended = expect(following).rejects.toMatchObject({ code: 'CRDT_CLOSED' });
+    await site.server().add('a', 'milk');
+    await site.pass(50);
+    await rooms.close();
+    await ended;
+    expect(seen.at(-1)).toEqual(['milk']);
+
+    expect(() => site.server({ access: undefined } as never)).toThrow('Rooms: access must be');
+    expect(() => site.server({ transport: undefined } as never)).toThrow('Rooms: transport must');
+    expect(() => new Rooms({ store: new MemoryStore() } as never)).toThrow('Rooms: transport must');
+  });
+
   it('resumes at the first unhandled change, and then lets a deleted room be erased', async () => {
     const site = new Site();
     const [one, two] = [site.server(), site.server()];
