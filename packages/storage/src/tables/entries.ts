@@ -1,0 +1,132 @@
+/**
+ * The entries of one stored index. It has two forms of entry, which begin with `[null, table, n]`:
+ *
+ *     long     [...values, ...key] -> 0
+ *     short    [...values]         -> key
+ *
+ * A plain index has only long entries. A unique index has short ones, so that a lookup, and the check
+ * of a new record, are one point read. Both forms sort by values and then by key.
+ *
+ * Values can repeat in a unique index too, and their entries are then long. That is so if one of
+ * them is `null`, which equals nothing. It is also so if the build has found several records with
+ * them. The short entry then holds `SHARED`, which sends a lookup to the long ones. It stays until the
+ * last of those is deleted, so that deleting a record puts nothing, and works on a full disk.
+ */
+import type { KeyPart } from '../typed/keys.ts';
+import type { TypedTransaction } from '../typed/reader.ts';
+import type { Scalar } from './definition.ts';
+import { compareKeys, LAST } from './fields.ts';
+import type { StoredIndex } from './layout.ts';
+
+type Parts = readonly Scalar[];
+
+const LONG = 0;
+const SHARED = true;
+
+/** Keys of the store, from `gte` to before `lt`. */
+export interface EntryRange {
+  readonly gte: readonly KeyPart[];
+  readonly lt: readonly KeyPart[];
+  readonly reverse: boolean;
+  readonly limit: number | undefined;
+}
+
+export class IndexEntries {
+  readonly index: StoredIndex;
+  readonly prefix: Parts;
+  readonly #store: TypedTransaction;
+
+  constructor(store: TypedTransaction, table: string, index: StoredIndex) {
+    this.#store = store;
+    this.index = index;
+    this.prefix = [null, table, index.number];
+  }
+
+  /**
+   * Whether a write of this record must maintain the index. The records that a build has yet to reach
+   * are left to it, so that one which stops it can be repaired.
+   */
+  covers(key: Parts): boolean {
+    const { build } = this.index;
+    return build === undefined || compareKeys(key, build.lastKey) <= 0;
+  }
+
+  /** Whether no other record may have these values. */
+  isExclusive(values: Parts): boolean {
+    return this.index.isUnique && !values.includes(null);
+  }
+
+  /** The keys of the records with these exclusive values. */
+  holders(values: Parts): Iterable<Parts> {
+    const short = this.#keyOf(values);
+    const holder = this.#store.get(short) as Parts | typeof SHARED | undefined;
+    if (holder !== SHARED) return holder === undefined ? [] : [holder];
+    return this.keysWithin({ gte: short, lt: [...short, LAST], reverse: false, limit: undefined });
+  }
+
+  /** Adds an entry. Exclusive values must have no holder. */
+  add(values: Parts, key: Parts): void {
+    if (this.isExclusive(values)) this.#store.put(this.#keyOf(values), key);
+    else this.#store.put(this.#keyOf(values, key), LONG);
+  }
+
+  /** Adds an entry for the build, and returns the key of another record with its exclusive values. */
+  addBesideHolders(values: Parts, key: Parts): Parts | undefined {
+    const [other] = this.isExclusive(values) ? this.holders(values) : [];
+    if (other === undefined) return void this.add(values, key);
+
+    this.#store.put(this.#keyOf(values, key), LONG);
+    this.#store.put(this.#keyOf(values, other), LONG);
+    this.#store.put(this.#keyOf(values), SHARED);
+    return other;
+  }
+
+  remove(values: Parts, key: Parts): void {
+    const store = this.#store;
+    const short = this.#keyOf(values);
+    const isExclusive = this.isExclusive(values);
+    const isLong = !isExclusive || store.get(short) === SHARED;
+    store.delete(isLong ? this.#keyOf(values, key) : short);
+    if (isExclusive && isLong) {
+      const [remaining] = this.holders(values);
+      if (remaining === undefined) store.delete(short);
+    }
+  }
+
+  /**
+   * The bound between the page that ends with this record and the next page: the next begins at it
+   * or, in reverse, ends before it. The record may have been deleted since.
+   */
+  boundAfter(values: Parts, key: Parts, reverse: boolean): readonly KeyPart[] {
+    const short = this.#keyOf(values);
+    const holder = this.isExclusive(values) ? this.#store.get(short) : undefined;
+    if (!Array.isArray(holder)) return boundAfterKey(this.#keyOf(values, key), reverse);
+
+    // A short entry stands for its holder, which may be another record by now, on either side.
+    const order = compareKeys(holder, key);
+    return order > 0 || (order === 0 && reverse) ? short : [...short, LAST];
+  }
+
+  /** The keys of the records whose entries lie within `range`. */
+  *keysWithin(range: EntryRange): Generator<Parts> {
+    const keyStart = this.prefix.length + this.index.fields.length;
+    if (!this.index.isUnique) {
+      for (const entry of this.#store.keys(range)) yield (entry as Parts).slice(keyStart);
+      return;
+    }
+    // A `SHARED` entry is no record, so it must not count towards the limit.
+    for (const { key, value } of this.#store.range({ ...range, limit: undefined })) {
+      if (value !== SHARED)
+        yield value === LONG ? (key as Parts).slice(keyStart) : (value as Parts);
+    }
+  }
+
+  #keyOf(values: Parts, key: Parts = []): Scalar[] {
+    return [...this.prefix, ...values, ...key];
+  }
+}
+
+/** Like {@link IndexEntries.boundAfter}, for a key of the store that ends with the record's key. */
+export function boundAfterKey(key: Parts, reverse: boolean): readonly KeyPart[] {
+  return reverse ? key : [...key, LAST];
+}

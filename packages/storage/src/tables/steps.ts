@@ -1,0 +1,203 @@
+/**
+ * The steps of the background work, each of which runs in a transaction of its own. upkeep.ts decides
+ * which are due.
+ *
+ * A step and its result are JSON, so a Raft member proposes it like any command. It checks its own
+ * condition again, so it may be late, repeated or lost, and a crash between two steps loses nothing.
+ */
+import { arrayOf, flag, isPlainObject, messageOf, name, requireSync, text } from '@ds/internal';
+import type { TypedTransaction } from '../typed/reader.ts';
+import type { Scalar } from './definition.ts';
+import { IndexEntries } from './entries.ts';
+import { keyOf, type Row, valuesOf } from './fields.ts';
+import {
+  DECLARATIONS_KEY,
+  type DeclaredTable,
+  RECORDS,
+  readDeclarations,
+  readLayout,
+  reconciled,
+  storedDeclarations,
+} from './layout.ts';
+import type { TableSet } from './table-set.ts';
+import { TableView } from './view.ts';
+
+type Parts = readonly Scalar[];
+
+export type TableStep =
+  | readonly [kind: 'declare', member: string, tables: readonly DeclaredTable[]]
+  | readonly [kind: 'reconcile' | 'drop', table: string]
+  | readonly [kind: 'build', table: string, indexNumber: number]
+  | readonly [kind: 'expire', table: string, keys: readonly Row[]];
+
+export interface StepContext {
+  /** The time by which records expire. */
+  readonly now: number;
+  /** The names of all processes that hold this state. */
+  readonly members: () => readonly string[];
+}
+
+/** The result of a step of a build. */
+export interface BuildResult {
+  /** The records that the whole build has read. */
+  readonly records: number;
+  readonly isComplete: boolean;
+  /** Pairs of keys whose records have the same values in a unique index. */
+  readonly duplicates: readonly (readonly [Parts, Parts])[];
+}
+
+/** The most records or entries of one step. */
+export const SLICE = 128;
+/** A step ends once its keys have this many characters, so that it fits an entry of a Raft log. */
+const SLICE_CHARACTERS = 32 * 1024;
+
+/** Returns a function that counts the parts of a key, and says whether the step is full with it. */
+export function stepBudget(): (parts: readonly unknown[]) => boolean {
+  let keys = 0;
+  let characters = 0;
+  return (parts) => {
+    keys += 1;
+    for (const part of parts) characters += typeof part === 'string' ? part.length : 8;
+    return keys === SLICE || characters >= SLICE_CHARACTERS;
+  };
+}
+
+/** @throws {TypeError} if `step` is none, as any client of a Raft group can propose it */
+export function runStep(
+  set: TableSet,
+  store: TypedTransaction,
+  step: TableStep,
+  context: StepContext,
+): BuildResult | null {
+  if (!isStep(step)) throw new TypeError('this is no step of the upkeep of tables');
+  if (step[0] === 'build') return build(store, step[1], step[2]);
+  if (step[0] === 'declare') declare(store, step[1], step[2], context.members());
+  else if (step[0] === 'expire') expire(set, store, step[1], step[2], context.now);
+  else if (step[0] === 'drop') drop(store, step[1]);
+  else reconcile(store, step[1], context.members());
+  return null;
+}
+
+/** Records what `self` declares, and forgets the members that have left. */
+function declare(
+  store: TypedTransaction,
+  self: string,
+  tables: readonly DeclaredTable[],
+  members: readonly string[],
+): void {
+  const others = readDeclarations(store).filter(({ member }) => member !== self);
+  const all = [...others, { member: self, tables }];
+  store.put(
+    DECLARATIONS_KEY,
+    storedDeclarations(all.filter(({ member }) => members.includes(member))),
+  );
+}
+
+function reconcile(store: TypedTransaction, table: string, members: readonly string[]): void {
+  const layout = readLayout(store, table);
+  const next = layout && reconciled(table, layout, readDeclarations(store), members);
+  if (next !== layout) store.put([null, table], next);
+}
+
+/** Adds the next records to an unfinished index. */
+function build(store: TypedTransaction, table: string, number: number): BuildResult | null {
+  const layout = readLayout(store, table);
+  const index = layout?.indexes.find((each) => each.number === number);
+  if (layout === undefined || index?.build === undefined) return null;
+
+  const entries = new IndexEntries(store, table, index);
+  const duplicates: [Parts, Parts][] = [];
+  const isFullWith = stepBudget();
+  const prefix = [null, table, RECORDS];
+  let { lastKey, records } = index.build;
+  let isComplete = true;
+  for (const { value } of store.range({ prefix, gt: [...prefix, ...lastKey] })) {
+    lastKey = keyOf(table, value as Row, layout.key);
+    records += 1;
+    try {
+      const values = valuesOf(table, value as Row, index.fields);
+      const other = entries.addBesideHolders(values, lastKey);
+      if (other !== undefined) duplicates.push([other, lastKey]);
+      isComplete = !isFullWith([...values, ...lastKey]);
+    } catch (cause) {
+      throw new Error(`at the record ${JSON.stringify(lastKey)}: ${messageOf(cause)}`, { cause });
+    }
+    if (!isComplete) break;
+  }
+
+  const { build: _, ...complete } = index;
+  const next = isComplete ? complete : { ...complete, build: { lastKey, records } };
+  const indexes = layout.indexes.map((each) => (each === index ? next : each));
+  store.put([null, table], { ...layout, indexes });
+  return { records, isComplete, duplicates };
+}
+
+/** Deletes the next entries of a removed index or, if it has none, forgets it. */
+function drop(store: TypedTransaction, table: string): void {
+  const layout = readLayout(store, table);
+  const [number, ...dropped] = layout?.dropped ?? [];
+  if (number === undefined) return;
+
+  const entries: Parts[] = [];
+  const isFullWith = stepBudget();
+  for (const entry of store.keys({ prefix: [null, table, number] })) {
+    entries.push(entry as Parts);
+    if (isFullWith(entry as Parts)) break;
+  }
+  // The layout is written in a step of its own, because a full disk accepts only deletions.
+  for (const entry of entries) store.delete(entry);
+  if (entries.length === 0) store.put([null, table], { ...layout, dropped });
+}
+
+/** Deletes those of the records that are still due, and runs the table's handler for each. */
+function expire(
+  set: TableSet,
+  store: TypedTransaction,
+  name: string,
+  keys: readonly Row[],
+  now: number,
+): void {
+  const table = set.tables.get(name);
+  // The step was proposed by a former leader, whose code may differ.
+  if (table?.expires === undefined) return;
+  const { expires } = table;
+  const handler = set.handlers.get(name);
+  const view = new TableView(store, name, table);
+
+  for (const key of keys) {
+    const record = view.get(key);
+    const time = record?.[expires];
+    if (typeof time !== 'number' || time > now) continue;
+    view.delete(key);
+    if (handler === undefined) continue;
+
+    let unfinished: Error | undefined;
+    const db = set.views(store, now, (error) => (unfinished = error));
+    requireSync('onExpire', handler(db as never, record), 'it runs in a transaction');
+    // The handler has caught the error, and gone on without its answer.
+    if (unfinished !== undefined) throw unfinished;
+    // Otherwise it would expire again and again.
+    const nextTime = view.get(key)?.[expires];
+    if (typeof nextTime === 'number' && nextTime <= time) {
+      throw new RangeError(`onExpire must put a record back with a later ${expires}, or with none`);
+    }
+  }
+}
+
+function isStep(step: unknown): step is TableStep {
+  if (!Array.isArray(step) || !text.accepts(step[1])) return false;
+  const [kind, , last] = step;
+  if (kind === 'declare') return Array.isArray(last) && last.every(isDeclaredTable);
+  if (kind === 'expire') return Array.isArray(last) && last.every(isPlainObject);
+  return step[1] !== '' && ['reconcile', 'build', 'drop'].includes(kind);
+}
+
+function isDeclaredTable(table: Partial<DeclaredTable> | null): boolean {
+  const { accepts: areNames } = arrayOf(name);
+  return (
+    name.accepts(table?.name) &&
+    areNames(table?.key) &&
+    Array.isArray(table?.indexes) &&
+    table.indexes.every((index) => areNames(index?.fields) && flag.accepts(index.isUnique))
+  );
+}
