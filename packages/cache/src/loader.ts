@@ -4,6 +4,7 @@ import {
   callable,
   type Fields,
   isPromise,
+  narrowing,
   number,
   positive,
   signal,
@@ -15,7 +16,7 @@ import {
 /** The options of one entry. */
 export interface EntryOptions {
   /** Overrides the cache's `ttlMs`. On a `fetch` hit, the entry keeps its existing TTL. */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
   /** Tags for `deleteTag` and `expireTag`. */
   readonly tags?: readonly string[] | undefined;
 }
@@ -51,8 +52,11 @@ export interface LoadContext<V> {
 /** Loads the value of a key after a miss. Its errors reach the callers unchanged. */
 export type Loader<K, V> = (key: K, context: LoadContext<V>) => V | Promise<V>;
 
-export const ENTRY_FIELDS: Fields<EntryOptions> = { ttlMs: positive, tags: arrayOf(text) };
-export const KEEP_FIELDS: Fields<EntryOptions> = { ...ENTRY_FIELDS, ttlMs: number(0) };
+export const ENTRY_FIELDS: Fields<EntryOptions> = {
+  ttlMs: narrowing(positive),
+  tags: arrayOf(text),
+};
+export const KEEP_FIELDS: Fields<EntryOptions> = { ...ENTRY_FIELDS, ttlMs: narrowing(number(0)) };
 export const FETCH_FIELDS: Fields<CacheFetchOptions> = {
   ...ENTRY_FIELDS,
   signal,

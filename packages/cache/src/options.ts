@@ -4,6 +4,7 @@ import {
   type Fields,
   flag,
   integer,
+  narrowing,
   number,
   object,
   oneOf,
@@ -98,7 +99,7 @@ export const BOUND_FIELDS: Fields<CacheBounds> = {
 export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
   ...BOUND_FIELDS,
   weigh: callable,
-  ttlMs: positive,
+  ttlMs: narrowing(positive),
   sliding: flag,
   ttlJitter: number(0, 1),
   staleWhileRevalidateMs: number(0),

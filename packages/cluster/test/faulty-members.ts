@@ -80,7 +80,7 @@ export class ChangesItsRingWithoutAnEpoch extends ClusterMember {
       const record = parts.machine.lookup(key);
       return record && { ...record, version: 0 };
     };
-    const watch: MemberParts['machine']['watch'] = (listener, prefix) => {
+    const watch: MemberParts['machine']['watch'] = (listener, prefix = '') => {
       const isRing = prefix === DOWN_MEMBERS_KEY;
       // After a reset, the ring reads the list through `lookup`.
       return parts.machine.watch(isRing ? () => listener({ type: 'reset' }) : listener, prefix);

@@ -33,7 +33,7 @@ export interface ExecuteOptions {
    * Idempotency key, such as a request or message id: the command takes effect once, even if it is
    * resent. 1 to 128 bytes.
    */
-  readonly id?: string | undefined;
+  readonly id?: string;
   /**
    * A JSON object that is stored with each event, such as `{ correlationId }`. The key `$shape` is
    * reserved.
@@ -290,7 +290,7 @@ export class CommandExecutor {
     requests: readonly ExecuteOptions[],
   ): Promise<ReadonlySet<unknown>> {
     const repeated = new Set<unknown>();
-    const ask = async ({ id }: ExecuteOptions): Promise<void> => {
+    const ask = async (id: string): Promise<void> => {
       const records = [{ type: 'repeated', id }];
       try {
         await this.#journal.append([{ stream, records, expectedVersion: NEVER }]);
@@ -299,7 +299,7 @@ export class CommandExecutor {
         if ((error as JournalError).code !== 'JOURNAL_CONFLICT') throw error;
       }
     };
-    await Promise.all(requests.filter(({ id }) => id !== undefined).map(ask));
+    await Promise.all(requests.flatMap(({ id }) => id ?? []).map(ask));
     return repeated;
   }
 }

@@ -27,7 +27,8 @@ export function recordOf(
 ): NewRecord {
   const { type, ...data } = event;
   const shape = upcasters.get(type)?.length ?? 0;
-  return { type, data, id, metadata: shape === 0 ? metadata : { ...metadata, [SHAPE]: shape } };
+  const facts = shape === 0 ? metadata : { ...metadata, [SHAPE]: shape };
+  return id === undefined ? { type, data, metadata: facts } : { type, data, metadata: facts, id };
 }
 
 /** Returns the metadata that was passed to `execute`. */

@@ -47,7 +47,12 @@ export function testRoute<Tx>(
     const worker = await join([definition]);
     const caller = sender === 'worker' ? worker : await join([]);
     const signal = (id: string, name: string, payload: unknown, idempotencyKey?: string) =>
-      send((options) => caller.signal(id, name, payload, { ...options, idempotencyKey }));
+      send((options) =>
+        caller.signal(id, name, payload, {
+          ...options,
+          ...(idempotencyKey !== undefined && { idempotencyKey }),
+        }),
+      );
     /** A refusal reaches the caller as an error or as a receipt. */
     const outcomeOf = (id: string, name: string, payload: unknown, key: string) =>
       signal(id, name, payload, key).then(

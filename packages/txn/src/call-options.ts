@@ -3,12 +3,20 @@
  * call accepts every option of a `Kv` that the transaction can honour. It rejects the others,
  * because ignoring one could lose data, as `if: 'absent'` would.
  */
-import { checkOptions, type Fields, flag, integer, signal } from '@ds/internal';
+import {
+  checkNarrowing,
+  checkOptions,
+  type Fields,
+  flag,
+  integer,
+  narrowing,
+  signal,
+} from '@ds/internal';
 
 /** The options that change what a call does. */
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
   readonly keepTtl?: boolean | undefined;
 }
 
@@ -16,7 +24,7 @@ const FIELDS: Fields<Pick<CallOptions, 'signal'>> = { signal };
 const PUT_FIELDS: Fields<CallOptions> = {
   signal,
   // At most a hundred years.
-  ttlMs: /* @__PURE__ */ integer(1, 100 * 366 * 86_400_000),
+  ttlMs: /* @__PURE__ */ narrowing(/* @__PURE__ */ integer(1, 100 * 366 * 86_400_000)),
   keepTtl: flag,
 };
 const NONE: CallOptions = {};
@@ -40,14 +48,13 @@ export function checkCallOptions(method: string, options: unknown): CallOptions 
       : 'remove it';
     throw new TypeError(`tx.${method} has no option '${name}'; ${remedy}`);
   }
+  for (const name of ['if', 'fence']) checkNarrowing(`tx.${method}`, options, name);
+
   const given = options as CallOptions;
   const wanted = { signal: given.signal || undefined };
   if (!isPut) return checkOptions(method, wanted, FIELDS);
-  return checkOptions(
-    method,
-    { ...wanted, ttlMs: given.ttlMs, keepTtl: given.keepTtl },
-    PUT_FIELDS,
-  );
+  const expiry = 'ttlMs' in given && { ttlMs: given.ttlMs };
+  return checkOptions(method, { ...wanted, ...expiry, keepTtl: given.keepTtl }, PUT_FIELDS);
 }
 
 /** Whether an option asks for nothing beyond what every transaction does. */

@@ -15,7 +15,7 @@ export type KvOperation = DecodedOperation;
  */
 export function encodeBatch(operations: readonly KvOperation[], lease?: number): Uint8Array {
   try {
-    return encodeCommand({ kind: 'batch', operations, lease });
+    return encodeCommand({ kind: 'batch', operations, ...(lease !== undefined && { lease }) });
   } catch (cause) {
     throw new KvError('KV_BAD_REQUEST', (cause as Error).message, { cause });
   }

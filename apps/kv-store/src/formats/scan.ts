@@ -45,7 +45,7 @@ export function readPage(
   }
   const entries: (KvEntry & CoordinationRecord)[] = [];
   let bytes = 0;
-  for (const [key, record] of reader.entries(prefix, { after, limit: limit + 1 })) {
+  for (const [key, record] of reader.entries(prefix ?? '', { after, limit: limit + 1 })) {
     bytes += key.length + record.value.length;
     if (entries.length === limit || (bytes > MAX_PAGE_BYTES && entries.length > 0)) {
       return { entries, more: true };

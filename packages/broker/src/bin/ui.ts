@@ -25,7 +25,9 @@ export async function serveDashboard(
       'serving beyond loopback requires a token; set DS_BROKER_TOKEN to a secret of at least 16 characters',
     );
   }
-  const server = createServer(dashboard({ broker, token, hosts: [name, ...hosts] }));
+  const server = createServer(
+    dashboard({ broker, ...(token !== undefined && { token }), hosts: [name, ...hosts] }),
+  );
   const stopped = new Promise(onInterrupt);
   await once(server.listen(port, host), 'listening');
   try {

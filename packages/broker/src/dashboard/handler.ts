@@ -4,6 +4,7 @@ import {
   checkOptions,
   type Fields,
   messageOf,
+  narrowing,
   object,
   required,
   validator,
@@ -21,7 +22,7 @@ export interface DashboardOptions<Tx = never> {
    * A bearer token of at least 16 ASCII characters. Its holder can read and cancel any job. Without
    * a token, the dashboard serves only requests from this machine (loopback).
    */
-  readonly token?: string | undefined;
+  readonly token?: string;
   /** The names under which it is served besides loopback, without ports. Requires `token`. */
   readonly hosts?: readonly string[] | undefined;
 }
@@ -48,7 +49,7 @@ export interface DashboardResponse {
 
 const FIELDS: Fields<DashboardOptions> = {
   broker: required(object<Broker<never>>('a Broker', 'queue', 'sibling')),
-  token: secret,
+  token: narrowing(secret),
   hosts: arrayOf(
     validator<string>(
       "a host name without a port, such as 'ops.example.com'",

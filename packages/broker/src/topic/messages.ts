@@ -7,6 +7,7 @@ import {
   integer,
   isPlainObject,
   jsonText,
+  narrowing,
   recordOf,
   required,
   type TraceContext,
@@ -43,7 +44,7 @@ export interface NewMessage<V = unknown> {
    * A deduplication id of 1 to 128 bytes. The message is dropped if its partition retains one with
    * the same id, which makes retries idempotent.
    */
-  readonly id?: string | undefined;
+  readonly id?: string;
   /** Strings that are stored and delivered with the message. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Overrides the choice of partition. */
@@ -86,7 +87,7 @@ export class MessageEncoder {
       key: validator('a string', (key) => key === null || typeof key === 'string'),
       value: required(validator('JSON data or a Uint8Array', (value) => value !== undefined)),
       timestamp: validator('a finite number of ms', Number.isFinite, 'number'),
-      id: word(128),
+      id: narrowing(word(128)),
       headers: recordOf(text),
       partition: integer(0, partitions - 1),
     };
@@ -116,11 +117,14 @@ export class MessageEncoder {
     let data = value;
     if (value instanceof Uint8Array) data = new Uint8Array(value);
     else if (typeof value === 'object') data = JSON.parse(json);
-    const record = { type: 'message', data, id, metadata: isBare ? undefined : metadata };
+    const record = { type: 'message', data, metadata: isBare ? undefined : metadata };
     // A retry must reach the partition that knows its id.
     const routingKey = key ?? id;
     const hash = routingKey === undefined ? this.#turn++ : murmur3(routingKey.toWellFormed());
-    return [checked.partition ?? hash % this.#partitions, record];
+    return [
+      checked.partition ?? hash % this.#partitions,
+      id === undefined ? record : { ...record, id },
+    ];
   }
 
   #checkSize(texts: string, binaryBytes: number): void {

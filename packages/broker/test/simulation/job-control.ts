@@ -245,7 +245,7 @@ class Deletion {
         }
       } else {
         const deduplicationId = drawOne(random, [undefined, `${world.now}`]);
-        const id = await attempt(() => queue.add(null, { deduplicationId }));
+        const id = await attempt(() => queue.add(null, deduplicationId ? { deduplicationId } : {}));
         if (id !== undefined) this.#jobs.push({ id, calledAtMs, addedAtMs: world.now });
         await attempt(() => queue.counts());
       }

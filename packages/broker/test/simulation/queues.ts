@@ -151,7 +151,14 @@ export async function simulateQueue(seed: number, tamper?: Tamper): Promise<Cove
       const added: Added = { key, deduplicationId, delayMs, calledAtMs: world.now, runs: [] };
       jobs.push(added);
       const priority = drawOne(random, [0, 0, 5]);
-      const id = await attempt(() => queue.add(task, { key, delayMs, priority, deduplicationId }));
+      const id = await attempt(() =>
+        queue.add(task, {
+          key,
+          delayMs,
+          priority,
+          ...(deduplicationId !== undefined && { deduplicationId }),
+        }),
+      );
       if (id !== undefined) {
         if (deduplicationId === undefined) identify(task.n, id);
         else added.holder = id;

@@ -517,7 +517,7 @@ describe('format 1', () => {
     const { journal, broker, until } = await setUp();
     const records = JSON.parse(readFileSync(file, 'utf8')) as JournalRecord[];
     for (const { stream, type, data, metadata, id } of records) {
-      await journal.append([{ stream, records: [{ type, data, metadata, id }] }]);
+      await journal.append([{ stream, records: [{ type, data, metadata, ...(id && { id }) }] }]);
     }
     const topic = await broker.topic('orders');
     expect(await topic.groups()).toMatchObject([{ name: 'billing', lag: 1, members: ['m1'] }]);

@@ -25,6 +25,7 @@ import {
   type Fields,
   InFlightMap,
   isDenied,
+  narrowing,
   number,
   object,
   positive,
@@ -81,7 +82,7 @@ export interface TieredCacheOptions<V>
 /** The options of {@link TieredCache.set}. */
 export interface TieredSetOptions {
   /** Overrides the cache's `ttlMs`. */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
   /** Tags for `deleteTag`. `fetch` reloads a value that lacks one of them. */
   readonly tags?: readonly string[] | undefined;
 }
@@ -117,11 +118,11 @@ const FIELDS: Fields<TieredCacheOptions<never>> = {
   tier: required(
     object<Tier>('a Tier', 'get', 'take', 'fill', 'release', 'delete', 'clear', 'onChange'),
   ),
-  ttlMs: positive,
+  ttlMs: narrowing(positive),
   staleWhileRevalidateMs: number(0),
   serializer: object<Serializer<never>>('a Serializer', 'serialize', 'deserialize'),
 };
-const SET_FIELDS: Fields<TieredSetOptions> = { ttlMs: positive, tags: arrayOf(text) };
+const SET_FIELDS: Fields<TieredSetOptions> = { ttlMs: narrowing(positive), tags: arrayOf(text) };
 const FETCH_FIELDS: Fields<TieredFetchOptions> = { ...SET_FIELDS, signal: signalKind };
 
 const JSON_SERIALIZER = { serialize: deepJsonText, deserialize: JSON.parse };

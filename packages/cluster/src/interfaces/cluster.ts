@@ -116,7 +116,7 @@ export interface PutOptions extends WriteOptions {
    *
    * @default no expiry
    */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
 }
 
 /** One step of an atomic batch. `ifVersion` is evaluated against the state before the batch. */

@@ -29,7 +29,7 @@ it('returns what was sealed, at every length around a block', async () => {
     fc.boolean(),
     async (bytes, compress, hasKey) => {
       const key = hasKey ? encryptionKey : undefined;
-      const sealed = seal([noise(bytes)], { compress, encryptionKey: key });
+      const sealed = seal([noise(bytes)], { compress, ...(hasKey && { encryptionKey }) });
       expect((await whole(unseal(sealed, key))).equals(noise(bytes))).toBe(true);
     },
   );

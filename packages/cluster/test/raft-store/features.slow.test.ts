@@ -271,8 +271,8 @@ it.each(['deleted', 'expired'])('%s keys free the space of the Raft log', async 
       }, 0);
   const random = seededRandom(1, 'values');
   const text = Array.from({ length: 4_000 }, () => random().toString(36).slice(2)).join('');
-  const ttlMs = how === 'expired' ? 10_000 : undefined;
-  const writes = numbered(80).map((key) => ({ type: 'put', key, value: text, ttlMs }) as const);
+  const expiry = how === 'expired' && { ttlMs: 10_000 };
+  const writes = numbered(80).map((key) => ({ type: 'put', key, value: text, ...expiry }) as const);
   for (const write of writes) await cluster.run(store.batch([write]));
   const fullBytes = usedBytes();
   if (how === 'deleted')

@@ -13,6 +13,7 @@ import {
   invokeSafely,
   MONOTONIC_CLOCK,
   messageOf,
+  narrowing,
   object,
   problemReporter,
   required,
@@ -56,7 +57,7 @@ export interface OtServerOptions extends SharedPorts {
    * direction, so it must be synchronous and cheap.
    * @default every peer that the transport admits may write
    */
-  readonly access?: ((peer: string, id: string) => 'write' | 'read' | 'none') | undefined;
+  readonly access?: (peer: string, id: string) => 'write' | 'read' | 'none';
   /** How many documents one peer may have open. @default 256 */
   readonly maxSessionsPerPeer?: number | undefined;
   /** Receives errors of the journal and of `access`. Clients retry. @default console.warn */
@@ -96,7 +97,7 @@ const FIELDS: Fields<OtServerOptions> = {
   transport: required(TRANSPORT_WITH_PEERS),
   journal: required(object<OtJournal>('a Journal', 'append', 'read', 'retain')),
   type: OT_TYPE,
-  access: syncFunction,
+  access: narrowing(syncFunction),
   maxSessionsPerPeer: integer(1),
   onError: callable,
   onProblem: callable,

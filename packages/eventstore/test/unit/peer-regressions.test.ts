@@ -20,7 +20,7 @@ function ledger(isBroken: (amount: number) => boolean = () => false): Projection
 }
 
 const pay = (events: EventStore, amount: number, id?: string) =>
-  events.execute(payment, 'a', { amount }, { id });
+  events.execute(payment, 'a', { amount }, id === undefined ? {} : { id });
 
 it('a slow append is never mistaken for a gap (JasperFx/marten#3122)', async () => {
   const clock = new ManualClock();

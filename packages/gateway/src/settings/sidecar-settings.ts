@@ -1,5 +1,5 @@
 /** The settings file of a sidecar. */
-import { checkOptions, type Fields, name, object, required } from '@ds/internal';
+import { checkOptions, type Fields, name, narrowing, object, required } from '@ds/internal';
 import {
   BACKEND,
   checkServices,
@@ -69,7 +69,7 @@ const SETTINGS: Fields<SidecarSettings> = {
   },
   inbound: object('an object'),
   internal: ADDRESS,
-  tls: object('an object'),
+  tls: narrowing(object('an object')),
   dnsServers: DNS_SERVERS,
   ...FORWARDING_FIELDS,
   ...CONNECTION_FIELDS,

@@ -153,7 +153,7 @@ export class ExportParser {
     const data =
       bytes == null ? fields.data : fromBase64(argument('bytes', bytes as string, base64));
     const [id, metadata] = [fields.id ?? undefined, fields.metadata ?? undefined];
-    const record = { type, data, id, metadata } as NewRecord;
+    const record = { type, data, ...(id !== undefined && { id }), metadata } as NewRecord;
     checkWrites([{ stream, records: [type === DELETED ? { type: 'tombstone' } : record] }]);
     const given = (name: string, least: number, most: number): number | undefined =>
       fields[name] == null

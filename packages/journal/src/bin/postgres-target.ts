@@ -187,7 +187,8 @@ async function restore(
     }
     const { record } = item;
     // A tombstone takes no part in deduplication.
-    const records = [record.type === DELETED ? { ...record, id: undefined } : record];
+    const { id: _, ...withoutId } = record;
+    const records = [record.type === DELETED ? withoutId : record];
     const write = atLine(line, () => prepareRows({ stream: record.stream, records }));
     pending.push({ line, record, write });
     length += write.rows[0]!.length;

@@ -79,7 +79,10 @@ async function appendAll(journal: Journal<never>, items: AsyncIterable<Item>): P
     if (type === DELETED) {
       batch.push(() => journal.deleteStream(stream));
       await flush();
-    } else batch.push(() => journal.append([{ stream, records: [{ type, data, metadata, id }] }]));
+    } else {
+      const records = [{ type, data, metadata, ...(id !== undefined && { id }) }];
+      batch.push(() => journal.append([{ stream, records }]));
+    }
   }
   await flush();
 }

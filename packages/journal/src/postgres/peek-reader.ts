@@ -30,7 +30,7 @@ export async function* peekPages(
     hasUnrelayed = reader.hasUnrelayed;
   }
   const seen = new Set<string | undefined>();
-  function* unseen(records: readonly NewRecord[]): Iterable<Page> {
+  function* unseen(records: readonly (NewRecord | JournalRecord)[]): Iterable<Page> {
     const page = records.filter(({ id }) => id === undefined || !seen.has(id));
     for (const { id } of page) seen.add(id);
     if (page.length > 0) yield page.map((record) => provisional(stream, record));
@@ -48,7 +48,7 @@ export async function* peekPages(
 
 function provisional(
   stream: string,
-  { type, data = null, metadata, id }: NewRecord,
+  { type, data = null, metadata, id }: NewRecord | JournalRecord,
 ): JournalRecord {
   return { position: 0, stream, version: 0, type, data, metadata, id, recordedAt: 0 };
 }

@@ -11,14 +11,17 @@ import {
   isMaintenanceCommand,
 } from '../../src/replicated/commands.ts';
 
-const RECORD = fc.record({
-  stream: fc.constantFrom('a', 'b/"é"'),
-  type: fc.constantFrom('x', 'ÿ'),
-  data: fc.oneof(fc.jsonValue({ maxDepth: 2, stringUnit: 'grapheme' }), fc.uint8Array()),
-  id: fc.option(fc.string({ minLength: 1 }), { nil: undefined }),
-  metadata: fc.option(fc.constant({ by: 'ü' }), { nil: undefined }),
-  isRemoved: fc.boolean(),
-});
+const RECORD = fc.record(
+  {
+    stream: fc.constantFrom('a', 'b/"é"'),
+    type: fc.constantFrom('x', 'ÿ'),
+    data: fc.oneof(fc.jsonValue({ maxDepth: 2, stringUnit: 'grapheme' }), fc.uint8Array()),
+    id: fc.string({ minLength: 1 }),
+    metadata: fc.option(fc.constant({ by: 'ü' }), { nil: undefined }),
+    isRemoved: fc.boolean(),
+  },
+  { requiredKeys: ['stream', 'type', 'data', 'metadata', 'isRemoved'] },
+);
 
 it('a batch without some records has the bytes of a batch that never had them', async () => {
   const property = fc.property(fc.array(RECORD, { minLength: 1, maxLength: 12 }), (records) => {

@@ -68,7 +68,9 @@ it('a record is read back unchanged, even after others in its batch are removed'
     return { stream: `s/${word.slice(0, 20)}`, type: i % 9 ? 't' : word, data, id, metadata };
   });
   await Promise.all(
-    written.map(({ stream, ...each }) => journal.append([{ stream, records: [each] }])),
+    written.map(({ stream, id, ...each }) =>
+      journal.append([{ stream, records: [{ ...each, ...(id && { id }) }] }]),
+    ),
   );
   const read = async (): Promise<unknown[]> => {
     const found: unknown[] = [];

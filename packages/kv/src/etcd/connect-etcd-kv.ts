@@ -7,6 +7,7 @@ import {
   integer,
   matching,
   name,
+  narrowing,
   number,
   required,
   Shutdown,
@@ -33,7 +34,7 @@ export interface EtcdKvOptions {
    */
   readonly prefix: string;
   /** The trusted authority and the client's certificate. Requires `https` endpoints. */
-  readonly tls?: EtcdTls | undefined;
+  readonly tls?: EtcdTls;
   /** The etcd user. Over `http`, credentials are sent in the clear. */
   readonly user?: string | undefined;
   /** The password of `user`. */
@@ -104,7 +105,9 @@ const FIELDS = {
       /^\P{Surrogate}{1,256}$/u,
     ),
   ),
-  tls: validator<EtcdTls>('an object', (value) => typeof value === 'object' && value !== null),
+  tls: narrowing(
+    validator<EtcdTls>('an object', (value) => typeof value === 'object' && value !== null),
+  ),
   user: name,
   password: name,
   clusterId: matching('up to 16 hexadecimal digits', /^[0-9a-f]{1,16}$/i),

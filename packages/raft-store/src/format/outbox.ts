@@ -97,7 +97,7 @@ function readRecord(input: Decoder): NewRecord {
   const more = input.field();
   const { id, metadata } = more.length === 0 ? PLAIN : Object(JSON.parse(textOf(more)));
   const data = input.byte() === 1 ? input.field() : JSON.parse(textOf(input.field()));
-  return { type, id, metadata, data };
+  return id === undefined ? { type, metadata, data } : { type, id, metadata, data };
 }
 
 export function writeBlock(out: Encoder, { timeMs, payloads }: Block): void {

@@ -136,7 +136,7 @@ export class Caller {
   increment(): Promise<unknown> {
     const step = { type: 'increment', key: this.#key('c'), ttlMs: this.#expiry().ttlMs } as const;
     return this.#check([step], async () => [
-      await this.#store.increment(step.key, 1, { ttlMs: step.ttlMs }),
+      await this.#store.increment(step.key, 1, step.ttlMs ? { ttlMs: step.ttlMs } : {}),
     ]);
   }
 
@@ -262,7 +262,11 @@ export class Caller {
     if (step.type === 'query') return tx.query('by', this.#query(step));
     if (step.type === 'increment') throw new TypeError('a transaction has no increment');
     if (step.type === 'delete') await tx.delete(step.key);
-    else await tx.put(step.key, step.value, { ttlMs: step.ttlMs, keepTtl: step.keepTtl });
+    else
+      await tx.put(step.key, step.value, {
+        ...(step.ttlMs && { ttlMs: step.ttlMs }),
+        keepTtl: step.keepTtl,
+      });
     return undefined;
   }
 
@@ -303,7 +307,7 @@ export class Caller {
   #expiry(): Expiry {
     const { random } = this.#run;
     const ttlMs = drawOne(random, [undefined, undefined, undefined, 5, 5, 150, 600, 60_000]);
-    return { ttlMs, keepTtl: random() < 0.25 || undefined };
+    return { ...(ttlMs !== undefined && { ttlMs }), keepTtl: random() < 0.25 || undefined };
   }
 
   #key(name: string): string {

@@ -30,7 +30,7 @@ export interface Interval {
 }
 
 export interface Expiry {
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
   readonly keepTtl?: boolean | undefined;
 }
 

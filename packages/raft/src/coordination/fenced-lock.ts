@@ -18,6 +18,7 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
+  narrowing,
   object,
   offAbort,
   onAbort,
@@ -48,7 +49,7 @@ export interface LockOptions extends LeaseOptions {
   /** Stored as the key's value, so that operators and contenders can see the holder. @default '' */
   readonly owner?: Text | undefined;
   /** The lock is released when this lease ends. @default a new lease of `ttlMs` */
-  readonly lease?: Lease | undefined;
+  readonly lease?: Lease;
   /** The local state machine, on a member. The caller then watches the key instead of polling. */
   readonly machine?: Pick<CoordinationMachine, 'watch'> | undefined;
   /** Returns a number in [0, 1), for the jitter of polling. @default Math.random */
@@ -85,7 +86,7 @@ const FIELDS: Fields<LockOptions> = {
   ...LEASE_FIELDS,
   key: required(text),
   owner: text,
-  lease: object<Lease>('a Lease', 'release'),
+  lease: narrowing(object<Lease>('a Lease', 'release')),
   machine: object<Pick<CoordinationMachine, 'watch'>>('a CoordinationMachine', 'watch'),
   random: callable,
 };

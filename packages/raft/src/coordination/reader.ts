@@ -1,5 +1,5 @@
 /** Reads the keys of a coordination machine, or of a snapshot of one. */
-import { checkOptions, type Fields, flag, integer } from '@ds/internal';
+import { checkNarrowing, checkOptions, type Fields, flag, integer } from '@ds/internal';
 import type { Entry, Reader } from '@ds/storage';
 import { keyBytes } from './commands.ts';
 import { type CoordinationRecord, decodeRecord, recordKey } from './records.ts';
@@ -9,10 +9,12 @@ import { bytesOf, type Text, text } from './text.ts';
 export interface CoordinationReader {
   /** Returns a key's record, or undefined if it is absent. */
   lookup(key: Text): CoordinationRecord | undefined;
-  /** Iterates lazily over the keys that start with `prefix`, in byte order. */
+  /**
+   * Iterates lazily over the keys that start with `prefix`, in byte order. Without arguments, or with
+   * `''`, those are all keys. A prefix that is `undefined` is a `TypeError`.
+   */
   entries(
-    prefix?: Text,
-    options?: EntriesOptions,
+    ...selection: [] | [prefix: Text, options?: EntriesOptions]
   ): Iterable<readonly [key: Uint8Array, record: CoordinationRecord]>;
 }
 
@@ -35,13 +37,19 @@ export function lookupIn(reader: Reader, key: Text): CoordinationRecord | undefi
 
 export function entriesIn(
   reader: Reader,
-  begin: Text = '',
-  options?: EntriesOptions,
+  selection: Parameters<CoordinationReader['entries']>,
 ): Iterable<readonly [key: Uint8Array, record: CoordinationRecord]> {
+  const [, options] = selection;
   const { after, ...rest } = checkOptions('entries', options, FIELDS);
-  const prefix = recordKey(bytesOf('entries: the prefix', begin));
+  const prefix = recordKey(prefixOf('entries', selection));
   const gt = after === undefined ? undefined : recordKey(bytesOf('entries: after', after));
   return records(reader.range({ ...rest, prefix, gt }));
+}
+
+/** Returns the prefix that `given` begins with. It may be omitted, but not be `undefined`. */
+export function prefixOf(who: string, given: readonly [Text?, ...unknown[]]): Uint8Array {
+  if (given.length > 0) checkNarrowing(who, { prefix: given[0] }, 'prefix');
+  return bytesOf(`${who}: the prefix`, given.length === 0 ? '' : given[0]!);
 }
 
 function* records(

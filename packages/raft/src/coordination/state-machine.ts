@@ -54,7 +54,7 @@ import {
 import { LeaseClock } from './lease-clock.ts';
 import { decodeLeaseTotals, type SecondAllowance } from './lease-table.ts';
 import { type CoordinationEvent, CoordinationMap } from './map.ts';
-import { type CoordinationReader, type EntriesOptions, entriesIn, lookupIn } from './reader.ts';
+import { type CoordinationReader, entriesIn, lookupIn, prefixOf } from './reader.ts';
 import {
   attachedTo,
   type CoordinationRecord,
@@ -115,7 +115,7 @@ export interface CoordinationMachineOptions {
 /** Reads return this member's local state. For a linearizable read, await `readIndex` first. */
 export interface CoordinationMachine extends KvStateMachine, CoordinationReader {
   /** Calls `listener` once, in order, for every change of a key that starts with `prefix`. */
-  watch(listener: (event: CoordinationEvent) => void, prefix?: Text): Unsubscribe;
+  watch(listener: (event: CoordinationEvent) => void, ...prefix: [] | [prefix: Text]): Unsubscribe;
   /**
    * Calls `listener` for every applied change of the membership, with the index of its entry.
    * @private
@@ -221,13 +221,15 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     return lookupIn(this, key);
   }
 
-  entries(prefix?: Text, options?: EntriesOptions): ReturnType<CoordinationReader['entries']> {
-    return entriesIn(this, prefix, options);
+  entries(
+    ...selection: Parameters<CoordinationReader['entries']>
+  ): ReturnType<CoordinationReader['entries']> {
+    return entriesIn(this, selection);
   }
 
-  watch(listener: (event: CoordinationEvent) => void, begin: Text = NOTHING): Unsubscribe {
+  watch(listener: (event: CoordinationEvent) => void, ...prefix: [] | [Text]): Unsubscribe {
     argument('watch: the listener', listener, callable);
-    return this.#watchers.add(bytesOf('watch: the prefix', begin), listener);
+    return this.#watchers.add(prefixOf('watch', prefix), listener);
   }
 
   watchConfiguration(listener: (index: number, configuration: Configuration) => void): Unsubscribe {
@@ -239,7 +241,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     return {
       ...snapshot,
       lookup: (key) => lookupIn(snapshot, key),
-      entries: (prefix, options) => entriesIn(snapshot, prefix, options),
+      entries: (...selection) => entriesIn(snapshot, selection),
     };
   }
 

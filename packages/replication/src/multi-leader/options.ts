@@ -5,6 +5,7 @@ import {
   arrayOf,
   type Fields,
   integer,
+  narrowing,
   positive,
   required,
   syncFunction,
@@ -23,7 +24,7 @@ export interface MultiLeaderOptions extends ReplicaOptions {
    * Tells installations with the same cluster name apart, such as staging and production. It is
    * stored with the data, and an engine or peer with another id is rejected. @default none
    */
-  readonly installationId?: string | undefined;
+  readonly installationId?: string;
   /** The leaders to exchange changes with. A link works both ways if either end lists the other. */
   readonly neighbors: readonly NodeId[];
   /**
@@ -64,7 +65,8 @@ export interface MultiLeaderOptions extends ReplicaOptions {
   readonly clock?: Clock | undefined;
 }
 
-export interface Settings extends Required<MultiLeaderOptions> {
+export interface Settings extends Required<Omit<MultiLeaderOptions, 'installationId'>> {
+  readonly installationId: string | undefined;
   readonly clock: Clock;
   readonly random: () => number;
   readonly self: NodeId;
@@ -84,7 +86,7 @@ export const nodeIds: Validator<readonly NodeId[]> = /* @__PURE__ */ arrayOf(nod
 
 const FIELDS: Fields<MultiLeaderOptions> = {
   ...REPLICA_FIELDS,
-  installationId: word(128),
+  installationId: narrowing(word(128)),
   neighbors: required(nodeIds),
   conflicts: CONFLICTS,
   home: syncFunction,

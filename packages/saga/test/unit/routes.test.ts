@@ -258,7 +258,7 @@ it('a check that a committed signal passes while its saga is parked is final', a
     ['forged', 'a'],
     ['old', 'a'],
     ['new', 'b'],
-  ]) {
+  ] as const) {
     await send((options) => worker.signal('o', 'paid', token, { ...options, idempotencyKey }));
   }
   await skip(2_000);

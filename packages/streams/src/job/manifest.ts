@@ -89,7 +89,7 @@ function listing(
   // makes repeats harmless. Newer jobs are added once, in the same append as their manifest.
   const recordId = `${id.slice(-27)}/${name}`;
   const records = [
-    { type: 'job', id: format === 1 ? recordId : undefined, data: { format: 1, name, stages } },
+    { type: 'job', ...(format === 1 && { id: recordId }), data: { format: 1, name, stages } },
   ];
   return { stream: CATALOG_STREAM, records };
 }

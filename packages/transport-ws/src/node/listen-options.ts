@@ -5,6 +5,7 @@ import {
   type Fields,
   integer,
   name,
+  narrowing,
   object,
   required,
   validator,
@@ -43,7 +44,7 @@ export interface OwnPort {
    * Returns the certificate and private key. It is called for every connection, so certificates can
    * be rotated at runtime. @default no TLS; peers dial `ws://`
    */
-  readonly tls?: (() => ServerTls) | undefined;
+  readonly tls?: () => ServerTls;
 }
 
 /**
@@ -69,7 +70,11 @@ export type ResolvedPort = OwnPort & { readonly host: string };
 
 export type ResolvedListenOn = ResolvedPort | SharedServer;
 
-const OWN: Fields<OwnPort> = { host: name, port: required(integer(0, 65_535)), tls: callable };
+const OWN: Fields<OwnPort> = {
+  host: name,
+  port: required(integer(0, 65_535)),
+  tls: narrowing(callable),
+};
 
 const SHARED: Fields<SharedServer> = {
   server: required(object<UpgradingServer>('an HTTP server', 'on', 'off', 'listeners', 'address')),

@@ -7,6 +7,7 @@ import {
   eitherSignal,
   type Fields,
   name,
+  narrowing,
   recordOf,
   required,
   signal as signalKind,
@@ -43,7 +44,7 @@ export interface ConnectClusterOptions {
    * The CA of the members' certificates, for `wss://` addresses: a PEM file or PEM text.
    * @default Node's trust store
    */
-  readonly tls?: Pick<ClusterTls, 'ca'> | undefined;
+  readonly tls?: Pick<ClusterTls, 'ca'>;
   /**
    * This process's zone, as members name theirs. Its `'stale'` and `'session'` reads of Raft stores
    * then go to a replica in that zone, if one is up. @default all calls go to the leaders
@@ -65,7 +66,9 @@ export interface ConnectClusterOptions {
 const FIELDS: Fields<ConnectClusterOptions> = {
   members: required(recordOf(name)),
   token: required(TOKEN),
-  tls: validator('{ ca }, a string: a PEM file or PEM text', (value) => isTls(value, ['ca'])),
+  tls: narrowing(
+    validator('{ ca }, a string: a PEM file or PEM text', (value) => isTls(value, ['ca'])),
+  ),
   zone: ZONE,
   signal: signalKind,
   leaseMs: LEASE_TTL,

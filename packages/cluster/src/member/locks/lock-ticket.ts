@@ -218,7 +218,8 @@ export class Ticket implements HeldLock {
     attachTo?: number,
   ): Promise<CoordinationResult | undefined> {
     const { lease, execute, clock, random } = this.#options;
-    const command = encodeCommand({ kind: 'batch', operations, lease: attachTo });
+    const attached = attachTo !== undefined && { lease: attachTo };
+    const command = encodeCommand({ kind: 'batch', operations, ...attached });
     let backoff: Backoff | undefined;
     while (!lease.lost.aborted) {
       const signal = lease.lost;

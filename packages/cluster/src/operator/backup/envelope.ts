@@ -18,7 +18,7 @@ import { type Bytes, Input, invalid, viewOf } from '../../member/state-backup/fr
 /** For the calls that read a backup. */
 export interface BackupKeyOptions {
   /** The secret that the backup was encrypted with. A backup that is not encrypted is then rejected. */
-  readonly encryptionKey?: string | undefined;
+  readonly encryptionKey?: string;
 }
 
 export interface EnvelopeOptions extends BackupKeyOptions {

@@ -1,4 +1,5 @@
 /** The `--key-file` option of the commands that write or read a backup. */
+import type { BackupKeyOptions } from '../backup/envelope.ts';
 import { invalid } from './exit-codes.ts';
 import { readSecrets, secretsOf } from './session.ts';
 
@@ -23,4 +24,10 @@ export function backupKeyOf({ keyFile }: KeyFileOption): string | undefined {
   throw invalid(
     `--key-file: '${keyFile}' must hold one secret of at least 32 characters: openssl rand -hex 32`,
   );
+}
+
+/** The key as an option of the calls that read a backup. */
+export function backupKeyOptionOf(options: KeyFileOption): BackupKeyOptions {
+  const encryptionKey = backupKeyOf(options);
+  return encryptionKey === undefined ? {} : { encryptionKey };
 }

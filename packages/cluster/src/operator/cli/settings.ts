@@ -164,7 +164,7 @@ async function settingsOf(given: Given): Promise<Settings> {
     listen,
     key: keys.length > 1 ? keys : keys[0],
     token: tokens.length > 0 ? tokens : undefined,
-    tls: (tlsCert ?? tlsKey ?? tlsCa) ? { cert: tlsCert, key: tlsKey, ca: tlsCa } : undefined,
+    ...((tlsCert ?? tlsKey ?? tlsCa) ? { tls: { cert: tlsCert, key: tlsKey, ca: tlsCa } } : {}),
     merges: merges && { ...merges },
   };
   return {

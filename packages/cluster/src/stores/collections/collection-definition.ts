@@ -6,6 +6,7 @@ import {
   flag,
   integer,
   matching,
+  narrowing,
   oneOf,
   validator,
   word,
@@ -24,7 +25,7 @@ export interface CollectionOptions<V, Input = unknown> {
    */
   readonly schema?: StandardSchema<Input, V> | undefined;
   /** The TTL of a record whose `put` names none. @default records do not expire */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
 }
 
 /** Options of {@link CollectionDefinition.index}. */
@@ -73,7 +74,7 @@ export const COLLECTION_NAME: ReturnType<typeof matching> = matching(
 
 const OPTIONS: Fields<CollectionOptions<unknown>> = {
   prefix: word(200),
-  ttlMs: integer(1, 100 * 366 * 86_400_000),
+  ttlMs: narrowing(integer(1, 100 * 366 * 86_400_000)),
   schema: validator('a Standard Schema of version 1, such as one of zod or Valibot', (value) => {
     const standard = Object(Object(value)['~standard']);
     return standard.version === 1 && typeof standard.validate === 'function';
