@@ -9,6 +9,9 @@
  *
  * A login costs etcd a password hash, and all calls wait for it. A cancelled call also ends a
  * connection, so a handshake keeps the last token, and logs in only if the member refuses that.
+ * Any failed handshake forgets the token, because etcd does not always refuse a bad one. Its default
+ * tokens contain a Raft index, and a member waits until it has applied that index. After a restore,
+ * whose log starts again, that wait may never end.
  *
  * One bad member never fails a call. A failed handshake is reported only after the other members
  * have been tried too.
@@ -264,6 +267,7 @@ export class Members {
       await this.probe(link, this.#closed.signal);
       return link;
     } catch (error) {
+      this.#token = undefined;
       if (!(error instanceof GatewayError)) throw error;
       const { failure } = error;
       // After a successful login, an invalid probe means that roles have changed since then.
@@ -284,7 +288,6 @@ export class Members {
       return true;
     } catch (error) {
       if (!(error instanceof GatewayError && REFUSALS.includes(error.failure))) throw error;
-      this.#token = undefined;
       return false;
     }
   }

@@ -20,6 +20,32 @@ const PATIENT = { timeout: 60_000, interval: 20 };
 /** The common name of the certificate. */
 const CERTIFIED_USER = 'ds test';
 
+describeWithEtcd('a Kv on etcd with its default tokens', () => {
+  it('logs in again after a restore, whose log is shorter than that of its token', async () => {
+    const etcd = await startEtcd(1);
+    onTestFinished(() => etcd.stop());
+    async function setUp(writes: number): Promise<void> {
+      await vi.waitFor(() => etcd.ask('kv/range', { key: btoa('a') }), PATIENT);
+      const put = () => etcd.ask('kv/put', { key: btoa('a') });
+      await Promise.all(Array.from({ length: writes }, put));
+      await etcd.ask('auth/role/add', { name: 'root' });
+      await etcd.ask('auth/user/add', { name: 'root', password: 'secret' });
+      await etcd.ask('auth/user/grant', { user: 'root', role: 'root' });
+      await etcd.ask('auth/enable', {});
+    }
+    await setUp(100);
+    const login = { user: 'root', password: 'secret', timeoutMs: 2_000 };
+    await using kv = await connectEtcdKv({ endpoints: etcd.endpoints, prefix: 'app/', ...login });
+    await kv.put('a', '1');
+
+    await etcd.kill(0);
+    etcd.wipe(0);
+    etcd.start(0);
+    await setUp(0);
+    await vi.waitFor(async () => expect(await kv.get('a')).toBeUndefined(), PATIENT);
+  });
+});
+
 describeWithEtcd('a Kv on etcd with authentication', () => {
   const identity = { cert: CERTIFICATE, key: CERTIFICATE_KEY };
   const tls = { ...identity, ca: CERTIFICATE };

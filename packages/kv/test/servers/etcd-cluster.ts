@@ -23,6 +23,8 @@ export interface EtcdCluster {
   /** With another `token`, a single member starts a new, empty cluster. */
   start(member: number, token?: string): void;
   kill(member: number): Promise<void>;
+  /** Deletes the data of a killed member of the first cluster. */
+  wipe(member: number): void;
   freeze(member: number): Promise<void>;
   thaw(member: number): void;
   ask<T>(path: string, body: object, options?: { member?: number; token?: string }): Promise<T>;
@@ -70,6 +72,7 @@ export async function startEtcd(
       const child = children[member]!;
       if (child.kill('SIGKILL')) await once(child, 'exit');
     },
+    wipe: (member) => rmSync(join(folder, `first${member}`), { recursive: true }),
     freeze: (member) => freeze(children[member]!),
     thaw: (member) => void children[member]!.kill('SIGCONT'),
     async ask<T>(path: string, body: object, { member = 0, token = '' } = {}) {
