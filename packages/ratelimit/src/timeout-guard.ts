@@ -27,6 +27,10 @@ export class TimeoutGuard {
     return this.#outage !== undefined;
   }
 
+  get outage(): { readonly cause: unknown } | undefined {
+    return this.#outage;
+  }
+
   /** Throws while the server is marked unavailable, except once every `retryMs`. */
   throwUnlessProbeIsDue(): void {
     const outage = this.#outage;

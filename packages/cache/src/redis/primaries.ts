@@ -6,9 +6,9 @@
  * undetected, and a demoted server is abandoned. Slot migrations are followed without reconnecting.
  */
 import type { Clock } from '@ds/clock';
+import { hashSlot, SLOTS } from '@ds/internal/hash-slot';
 import type { Driver, Scope } from './clients.ts';
 import { ConnectionPair } from './connection-pair.ts';
-import { hashSlot, SLOTS } from './hash-slot.ts';
 
 export interface PrimariesOptions {
   readonly driver: Driver;

@@ -11,6 +11,8 @@ import { setTimeout } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 // @boundaries-ignore how tests choose ports is decided once, at the root
 import { freePort } from '../../../../scripts/testing/free-port.ts';
+// @boundaries-ignore how tests pause a process is decided once, at the root
+import { freeze } from '../../../../scripts/testing/freeze.ts';
 
 export { hasRedis } from './redis-server.ts';
 
@@ -27,6 +29,9 @@ export interface RedisNode {
   call(...command: (string | number)[]): Promise<unknown>;
   /** Kills the process without a clean shutdown, and removes its directory. */
   kill(): Promise<void>;
+  /** Pauses the process, and leaves its connections open. */
+  freeze(): Promise<void>;
+  thaw(): void;
 }
 
 export interface Deployment {
@@ -81,19 +86,26 @@ export async function startSentinel(): Promise<ReplicatedDeployment> {
 /** Three primaries. With `replicas`, which `failover` needs, each has one replica. */
 export async function startCluster({
   replicas = true,
+  firstSlots = [0, 5_461, 10_922],
+  settings = [],
 }: {
   replicas?: boolean;
+  /** Where the slots of each primary begin. */
+  firstSlots?: readonly [0, number, number];
+  settings?: readonly string[];
 } = {}): Promise<ClusterDeployment> {
   const busPorts = await Promise.all(Array.from({ length: replicas ? 6 : 3 }, freePort));
   const nodes = await Promise.all(
-    busPorts.map((port) => startNode(['--cluster-enabled', 'yes', '--cluster-port', `${port}`])),
+    busPorts.map((port) =>
+      startNode(['--cluster-enabled', 'yes', '--cluster-port', `${port}`, ...settings]),
+    ),
   );
   const ids = (await Promise.all(nodes.map((node) => node.call('CLUSTER', 'MYID')))) as string[];
   const idOf = (node: RedisNode): string => ids[nodes.indexOf(node)]!;
   for (const [i, node] of nodes.entries()) {
     await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
-    const [from, to] = [Math.floor((i * SLOTS) / 3), Math.floor(((i + 1) * SLOTS) / 3) - 1];
-    if (i < 3) await node.call('CLUSTER', 'ADDSLOTSRANGE', from, to);
+    const lastSlot = (firstSlots[i + 1] ?? SLOTS) - 1;
+    if (i < 3) await node.call('CLUSTER', 'ADDSLOTSRANGE', firstSlots[i]!, lastSlot);
   }
   for (const [i, node] of nodes.entries()) {
     for (let j = 0; j < i; j += 1)
@@ -172,7 +184,14 @@ async function startNode(settings: readonly string[], config = ''): Promise<Redi
     rmSync(folder, { recursive: true, force: true });
   };
   await admin.ping();
-  return { host: HOST, port, kill, call: (name, ...args) => admin.call(`${name}`, ...args) };
+  return {
+    host: HOST,
+    port,
+    kill,
+    freeze: () => freeze(child),
+    thaw: () => void child.kill('SIGCONT'),
+    call: (name, ...args) => admin.call(`${name}`, ...args),
+  };
 }
 
 async function stop(child: ChildProcess): Promise<void> {

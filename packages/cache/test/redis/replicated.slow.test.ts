@@ -1,6 +1,7 @@
 /** The common suite on Sentinel and Cluster, with failovers and slot migrations. */
+
+import { hashSlot } from '@ds/internal/hash-slot';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hashSlot } from '../../src/redis/hash-slot.ts';
 import {
   type ClusterDeployment,
   hasRedis,

@@ -25,6 +25,7 @@ import {
   UNAVAILABLE,
 } from '../redis/redis-limiter.ts';
 import { ServerHealth } from '../redis/server-health.ts';
+import { Shards } from '../redis/shards.ts';
 import { sha1 } from '../sha1.ts';
 import { LIMITER_NAME } from '../shared-limiter.ts';
 import { TimeoutGuard } from '../timeout-guard.ts';
@@ -132,9 +133,12 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
 
   const name = argument('NestThrottlerStorage: with a client, name', options.name, LIMITER_NAME);
   const { whenUnavailable = 'deny', timeoutMs = defaultTimeoutMs(whenUnavailable) } = options;
-  const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS, isErrorReply);
+  const shards = new Shards(
+    client,
+    () => new TimeoutGuard(clock, timeoutMs, RETRY_MS, isErrorReply),
+  );
   const script = new ScriptRunner(
-    { client, guard, health: new ServerHealth(clock) },
+    { client, shards, health: new ServerHealth(clock) },
     HIT_LOG_SCRIPT,
   );
   const fallback = new FallbackLimiter(

@@ -1,9 +1,9 @@
 /**
  * Makes a script call take effect once, although the client sends it twice.
  *
- * When a connection breaks, ioredis reconnects and resends the commands that have no reply yet. The
- * server may have run them. A request that costs 60 of 100 would be allowed by the first run, and
- * denied by the second, and its caller would learn only of the denial.
+ * When a connection breaks, ioredis and the Sentinel client of node-redis reconnect, and resend the
+ * commands that have no reply yet. The server may have run them. A request that costs 60 of 100 would
+ * be allowed by the first run, and denied by the second, and its caller would learn only of the denial.
  *
  * So a call that writes leaves a *receipt*: a key with the call's serial number and its reply. A call
  * that finds its own number there returns that reply, and changes nothing. Once a reply has arrived,
@@ -36,6 +36,14 @@ export const STORE_RECEIPT: string = `
 if hasWritten and receipt ~= '' then
   pcall('PSETEX', receipt, '${KEPT_MS}', cmsgpack.pack(serial, replies))
 end`;
+
+/**
+ * Only three clients are known to reject an unanswered command instead: the single client, the pool and
+ * the cluster client of node-redis. Each name below belongs to one of them.
+ */
+export function mayResend(client: object): boolean {
+  return !['isPubSubActive', 'totalClients', 'getSlotMaster'].some((name) => name in client);
+}
 
 export interface Receipt {
   readonly name: string;

@@ -8,6 +8,10 @@ import { problemReporter } from '@ds/internal';
 
 const INSPECT_EVERY_MS = 10_000;
 
+export function problemOf(error: unknown): string {
+  return String((error as Error | null)?.message ?? error);
+}
+
 export class ServerHealth {
   readonly #clock: Clock;
   readonly #report: (problem: string) => void;
@@ -53,7 +57,7 @@ export class ServerHealth {
   }
 
   failed(error: unknown, what: 'call' | 'write'): void {
-    const problem = String((error as Error | null)?.message ?? error);
+    const problem = problemOf(error);
     if (problem === this.problem) return;
     const isReplica = problem.includes('READONLY');
     const isOfWrite = what === 'write' || isReplica;

@@ -11,7 +11,7 @@ const MODULE = new URL('../../src/redis.ts', import.meta.url);
 
 const BUGS = {
   'a resent command is applied again': ['receipts.ts', 'storedSerial == serial', 'false'],
-  'each limit has a label of its own': ['label.ts', 'if storedLimit then', 'if false then'],
+  'each limit has a label of its own': ['label.ts', 'if storedLimit and', 'if false and'],
   'a block stays in its period': [
     'blocks.ts',
     'if value and #value == 17 then\n    local ends',
