@@ -25,7 +25,7 @@ const SLOW = [
 /** Release tier. These only compute, and share processes, which saves them seconds of warm-up. */
 const HEAVY = ['**/*.heavy.test.ts'];
 
-/** Release tier, and only with DS_EXTENDED, to keep `.ci/run` short. */
+/** Release tier, and only with DS_EXTENDED, as in `.ci/run --all`. */
 const EXTENDED = ['**/*.extended.test.ts'];
 
 const RELEASE_ONLY = [...SLOW, ...HEAVY];

@@ -81,8 +81,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: .ci/run --all --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
-          DS_EXTENDED: "1"
           DS_FIRST_SEED: ${{ inputs.first-seed }}
           DS_SEEDS: ${{ inputs.seeds }}

@@ -7,6 +7,7 @@ import { build, turbo } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
+import { coreLaneIn } from '../testing/core-lane.mjs';
 import { environmentHash } from '../testing/environment.mjs';
 import { nameOf } from '../testing/member-reporter.mjs';
 import {
@@ -42,7 +43,9 @@ const TIERS = {
  * @returns {Promise<number>} the exit code
  */
 export async function run(args) {
-  const { selection, force, json, verbose } = parse(args);
+  const { selection, core, force, json, verbose } = parse(args);
+  // The lane is one of the inputs that turbo hashes, so a pass of it is no pass of the whole tier.
+  if (core) process.env.DS_LANE = 'core';
   // The install tests pack the built packages.
   if (selection.includes('//#test:installs')) await build([]);
   const tests = selection.filter((taskId) => tierOf(taskId) !== undefined);
@@ -55,6 +58,7 @@ export async function run(args) {
     for (const { title } of totals.skipped) console.log(`skipped: ${title}`);
   }
   for (const line of skipLines(totals.skipped)) console.log(line);
+  for (const file of totals.flaky) console.log(`FLAKY: ${file}`);
   for (const title of totals.failed) console.log(`FAILED: ${title}`);
   console.log(`\n${summaryLine(totals)}`);
   const [passed, failed, skipped] = [totals.passed, totals.failed.length, totals.skipped.length];
@@ -65,17 +69,18 @@ export async function run(args) {
 /**
  * Translates the command line into turbo tasks.
  * @param {string[]} args
- * @returns {{ selection: string[], force: boolean, json: boolean, verbose: boolean }}
+ * @returns {{ selection: string[], core: boolean, force: boolean, json: boolean, verbose: boolean }}
  */
 export function parse(args) {
   const all = [...members('packages'), ...members('apps')];
   const usage =
-    'usage: npm test|run test:release [-- NAME... --force --json --verbose --shard 2/6]\n' +
+    'usage: npm test|run test:release [-- NAME... --core --force --json --verbose --shard 2/6]\n' +
     `Names: ${[...CHECKS, 'scripts', ...new Set(all.map(({ name }) => name))].join(', ')}.`;
   const flag = /** @type {const} */ ({ type: 'boolean', default: false });
   const text = /** @type {const} */ ({ type: 'string', default: '1/1' });
   const options = {
     release: flag,
+    core: flag,
     force: flag,
     json: flag,
     verbose: flag,
@@ -88,12 +93,18 @@ export function parse(args) {
   } catch (error) {
     throw new Stop(`${error.message.split('. ')[0]}.\n${usage}`);
   }
-  const { release, force, json, verbose, help, shard } = parsed.values;
+  const { release, core, force, json, verbose, help, shard } = parsed.values;
   if (help) throw new Stop(usage);
+  if (core && (!release || parsed.positionals.length > 0)) {
+    throw new Stop('--core selects a part of `npm run test:release`, and takes no names.');
+  }
 
   const tests = release ? 'test:release' : 'test';
   const scripts = release ? '//#test:installs' : '//#test:scripts';
-  const everyTest = [scripts, ...all.map(({ manifest }) => `${manifest.name}#${tests}`)];
+  const selected = all.filter(
+    ({ kind, name }) => !core || coreLaneIn(`${kind}/${name}/`).length > 0,
+  );
+  const everyTest = [scripts, ...selected.map(({ manifest }) => `${manifest.name}#${tests}`)];
   const tasksOf = (/** @type {string} */ name) => {
     // A package and its demo may share a name.
     const named = all.filter((candidate) => candidate.name === name);
@@ -107,7 +118,7 @@ export function parse(args) {
   };
   const defaults = release ? everyTest : [...CHECKS.flatMap(tasksOf), ...everyTest];
   const tasks = parsed.positionals.length > 0 ? parsed.positionals.flatMap(tasksOf) : defaults;
-  return { selection: shardOf(tasks, shard), force, json, verbose };
+  return { selection: shardOf(tasks, shard), core, force, json, verbose };
 }
 
 /**

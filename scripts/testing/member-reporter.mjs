@@ -53,9 +53,39 @@ export class MemberResults {
     return taskLine(task, process.env.CI === 'true');
   }
 
+  /**
+   * Records an error outside every test as a failure of the file that caused it.
+   * @param {string} file
+   * @param {string} message
+   */
+  blame(file, message) {
+    const result = this.resultOf(file);
+    if (result) Object.assign(result, { status: 'failed', message: result.message ?? message });
+  }
+
+  /**
+   * @param {string} file
+   * @returns {FileResult | undefined}
+   */
+  resultOf(file) {
+    return this.#memberOf(file)?.files.find(({ name }) => name === relative(ROOT, file));
+  }
+
   /** Keeps the next run from reusing any member's result. */
   distrust() {
     this.#isReusable = false;
+  }
+
+  /** Whether every file has ended and passed, with no error outside the tests. */
+  hasPassed() {
+    const isWhole = this.#isReusable && this.#unstartedRuns === 0;
+    return (
+      isWhole &&
+      this.#members.every(
+        ({ unfinished, files }) =>
+          unfinished === 0 && files.every(({ status }) => status !== 'failed'),
+      )
+    );
   }
 
   write() {
@@ -121,14 +151,18 @@ export class MemberReporter {
   }
 
   /**
-   * @param {readonly TestModule[]} _modules
-   * @param {readonly unknown[]} unhandledErrors
+   * @param {readonly TestModule[]} modules
+   * @param {readonly import('vitest').SerializedError[]} unhandledErrors
    */
-  onTestRunEnd(_modules, unhandledErrors) {
+  onTestRunEnd(modules, unhandledErrors) {
     if (unhandledErrors.length === 0) return;
     this.#vitest.logger.printUnhandledErrors(unhandledErrors);
-    // Such an error may come from any file that its worker ran before.
-    this.#results.distrust();
+    for (const { VITEST_TEST_PATH: file, message } of unhandledErrors) {
+      const module = modules.find(({ moduleId }) => moduleId === file);
+      // In a process that files share, the error may come from any of those that ran before.
+      if (module?.project.config.isolate) this.#results.blame(file, message);
+      else this.#results.distrust();
+    }
   }
 
   /**

@@ -8,11 +8,12 @@ const MAX_CAUSE_LINES = 3;
 const MAX_CAUSE_COLUMNS = 300;
 
 /**
- * @typedef {{ passed: number, failed: string[], skipped: import('./skips.mjs').Skip[] }} Totals
+ * @typedef {{ passed: number, failed: string[], flaky: string[],
+ *   skipped: import('./skips.mjs').Skip[] }} Totals
  * @typedef {{ status: string, fullName: string, note?: string,
  *   failureMessages?: string[] | null }} TestResult
  * @typedef {{ name: string, status: string, message?: string, durationMs?: number,
- *   cpuMs?: number, assertionResults: TestResult[] }} FileResult
+ *   cpuMs?: number, isFlaky?: boolean, assertionResults: TestResult[] }} FileResult
  * @typedef {{ task: string, ok: boolean, files?: FileResult[] }} TaskResult
  * @typedef {{ ok: boolean, isReusable: boolean, files: FileResult[], hash?: string }} Report
  *   One member's results of one tier. `hash` covers the inputs of a run that passed.
@@ -58,11 +59,12 @@ export function writeReport(dir, tier, report) {
  */
 export function countResults(tasks, isCi) {
   /** @type {Totals} */
-  const totals = { passed: 0, failed: [], skipped: [] };
+  const totals = { passed: 0, failed: [], flaky: [], skipped: [] };
   for (const { task, ok, files } of tasks) {
     const failedBefore = totals.failed.length;
     if (files === undefined && ok) totals.passed += 1;
-    for (const { name, status, message, assertionResults } of files ?? []) {
+    for (const { name, status, message, isFlaky, assertionResults } of files ?? []) {
+      if (isFlaky) totals.flaky.push(name);
       for (const test of assertionResults) {
         const title = `${name}: ${test.fullName}`;
         if (test.status === 'passed') totals.passed += 1;

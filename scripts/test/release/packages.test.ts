@@ -23,7 +23,7 @@ import {
 import { projectDependencies } from '../../checks/project-dependencies.mjs';
 import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages } from '../../setup/workspace.mjs';
-import { IS_EXTENDED } from '../../testing/extended.ts';
+import { IS_CORE_LANE, IS_EXTENDED } from '../../testing/extended.ts';
 import { node, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
 
@@ -38,10 +38,11 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
 const LONE_EXPORT_BYTES = 400;
 
 /** The packages that are most often installed alone. The others are tested with DS_EXTENDED. */
-const SELECTION = [
+const POPULAR = [
   ...['clock', 'crdt', 'raft', 'storage-lsm', 'storage-btree', 'hashring', 'saga', 'cache'],
   ...['ratelimit', 'raft-store', 'cluster'],
 ];
+const SELECTION = IS_CORE_LANE ? ['saga'] : POPULAR;
 
 const packages = publicPackages();
 const scratch = temporaryDirectory();

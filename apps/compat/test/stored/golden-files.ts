@@ -13,6 +13,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { it, onTestFinished } from 'vitest';
+// @boundaries-ignore the lanes are decided once, at the root
+import { IS_CORE_LANE } from '../../../../scripts/testing/extended.ts';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import type { Format } from '../formats/format.ts';
 import {
   type FileTree,
@@ -102,6 +105,8 @@ export function testGoldens<Context>(
   context: () => Context,
 ): void {
   for (const [release, files] of GOLDENS) {
+    const isOlder = release.localeCompare(PREVIOUS_RELEASE, 'en', { numeric: true }) < 0;
+    if (IS_CORE_LANE && isOlder) continue;
     const written = formatsIn(files);
     for (const format of formats) {
       if (!written.includes(format.name)) continue;
