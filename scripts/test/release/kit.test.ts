@@ -53,11 +53,16 @@ beforeAll(async () => {
   }
 }, TIMEOUT_MS);
 
+/** pnpm 10 is supported only with the tarball: see docs/install.md. */
+const GIT_MANAGERS = MANAGERS.filter((manager) => manager !== 'pnpm 10');
+
 // Each install from git takes minutes, so only DS_EXTENDED runs all of them.
-const installs = MANAGERS.flatMap((manager) => [
-  [manager, 'tarball'] as const,
-  ...(IS_EXTENDED || manager === 'npm 12' ? [[manager, 'git'] as const] : []),
-]);
+const installs = [
+  ...MANAGERS.map((manager) => [manager, 'tarball'] as const),
+  ...GIT_MANAGERS.filter((manager) => IS_EXTENDED || manager === 'npm 12').map(
+    (manager) => [manager, 'git'] as const,
+  ),
+];
 
 describe.each(installs)('@ds/kit, installed by %s from the %s source', (manager, source) => {
   const project = join(scratch, `${manager}-${source}`.replace(' ', '-'));
@@ -160,7 +165,7 @@ describe('the recipe for a git URL', { timeout: TIMEOUT_MS }, () => {
     await commitAll(standIn);
   }, TIMEOUT_MS);
 
-  it.each(MANAGERS)('lets %s build the kit', async (manager) => {
+  it.each(GIT_MANAGERS)('lets %s build the kit', async (manager) => {
     const project = join(scratch, `${manager}-recipe`.replace(' ', '-'));
     write(project, 'package.json', '{ "private": true }');
     await installFromGit(manager, project, standIn);
