@@ -84,6 +84,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 11,
     sha256: '597cbaa570f177c892d7d91eb5fc5e31017956ae3bca40b13c2b6988db06fbd6',
   },
+  '0.16.0': {
+    lines: 675,
+    sha256: '334d7795d5d8df2375fc27a905f8543f5b865daa9670199825e2c44b36dbe03e',
+  },
 };
 
 const manifestOf = (files: FileTree): string[] =>
