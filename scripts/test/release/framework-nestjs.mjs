@@ -80,7 +80,7 @@ assert.deepEqual(await other.cache.wrap('user', () => assert.fail('it was set'))
 await other.cache.mset([{ key: 'team', value: 7 }]);
 // cache-manager 6.0 does not wait for the writes of `mset`.
 while ((await other.cache.get('team')) !== 7) await new Promise(setImmediate);
-// A miss is null in cache-manager 6, and undefined in 7.
+// A miss is null in cache-manager 6, and undefined from 7 on.
 const [team, absent] = await one.cache.mget(['team', 'absent']);
 assert.deepEqual([team, absent ?? null], [7, null]);
 await other.cache.del('user');

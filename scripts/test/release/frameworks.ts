@@ -160,7 +160,9 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
       if (version === 'oldest') {
         substitute(project(), '@nestjs/throttler', 'throttler-oldest');
         substitute(project(), 'cache-manager', 'cache-manager-oldest');
-        // Only a copy in the project imports that version.
+        // An application has the Keyv that its cache-manager depends on.
+        substitute(project(), 'keyv', 'cache-manager-oldest/node_modules/keyv');
+        // Only a copy in the project imports those versions.
         substitute(project(), '@nestjs/cache-manager', '@nestjs/cache-manager');
       }
       await provideRedis(project(), context);
