@@ -3,8 +3,8 @@
  *
  * The function is synchronous, and its writes are committed in the same step. No other write can
  * come between its reads and its commit, so transactions are serializable without locks or retries.
- * A function that awaits would break that, and a write through the store would survive a rollback,
- * so both are rejected.
+ * A function that awaits would break that, a write through the store would survive a rollback, and a
+ * read through the store would miss the transaction's writes, so all three are rejected.
  */
 import { argument, callable } from '@ds/internal';
 import { asDeletion } from '../engine/deletion.ts';
@@ -38,7 +38,7 @@ export async function transact<T, Tx extends EngineTransaction<Reader>>(
     state.checkWritable();
     const transaction = begin();
     try {
-      result = state.refusingWrites(() => synchronous(work(transaction)));
+      result = state.refusingOtherCalls(() => synchronous(work(transaction)));
     } finally {
       transaction.end();
     }
