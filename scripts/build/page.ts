@@ -6,8 +6,12 @@ const page: UserConfig = {
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   // From the sources, so that no package has to be built first.
   resolve: { conditions: ['@ds/source', ...defaultClientConditions] },
-  // Vite would leave the annotations for tree shaking in a worker's bundle.
-  worker: { rolldownOptions: { output: { comments: { annotation: false } } } },
+  worker: {
+    // Only a module can load parts of itself on demand.
+    format: 'es',
+    // Vite would leave the annotations for tree shaking in a worker's bundle.
+    rolldownOptions: { output: { comments: { annotation: false } } },
+  },
   build: {
     outDir: '../dist/web',
     emptyOutDir: true,

@@ -1,6 +1,6 @@
 /** The entry point that the page's worker and the command line share. */
 
-import { findBug, type Hunt } from './bug-search.ts';
+import type { Hunt } from './bug-search.ts';
 import type { Plan } from './link.ts';
 import type { Recording } from './recording.ts';
 import { runPlan } from './run.ts';
@@ -15,6 +15,7 @@ export async function runLab(plan: Plan, onProgress: (text: string) => void): Pr
   if (plan.scenario !== 'planted-bug' || plan.faults !== undefined) {
     return { recording: await runPlan(plan) };
   }
+  const { findBug } = await import('./bug-search.ts');
   const hunt = await findBug(plan.seed, onProgress);
   return { recording: await runPlan(hunt.shrunk), hunt };
 }

@@ -31,10 +31,11 @@ export interface RunOptions {
 }
 
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Recording> {
+  const scenario = await SCENARIOS[plan.scenario]();
   const stage = new Stage(plan, options.isRecorded ?? true);
   const { world } = stage;
   options.onWorld?.(world);
-  const setup = SCENARIOS[plan.scenario](stage);
+  const setup = scenario(stage);
   const injector = new Injector(stage, setup);
   let checks: Check[];
   try {

@@ -1,5 +1,5 @@
 /** The built demo: its headless run, and its page in Chromium. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -30,18 +30,6 @@ async function headless(...args: string[]): Promise<RunningDemo> {
   return demo;
 }
 
-it('the whole page is under 500 kB gzipped', () => {
-  const entries = readdirSync(join(built.directory, 'web'), {
-    recursive: true,
-    withFileTypes: true,
-  });
-  const sizes = entries
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => gzipSync(readFileSync(join(parentPath, name))).length);
-  expect(sizes.length).toBeGreaterThan(3);
-  expect(sizes.reduce((a, b) => a + b)).toBeLessThan(500_000);
-});
-
 it('exits with 2 and a message for a malformed link', async () => {
   const demo = await headless('--link', '#seed=x');
   expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/seed must be/)]);
@@ -50,6 +38,8 @@ it('exits with 2 and a message for a malformed link', async () => {
 describe.skipIf(executablePath === undefined)('the page', () => {
   let server: RunningDemo;
   let browser: Browser;
+  /** The paths that pages and their workers have asked for. */
+  const requested = new Set<string>();
   beforeAll(async () => {
     server = built.run([]);
     browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
@@ -67,6 +57,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     });
     const errors: string[] = [];
     page.setDefaultTimeout(WITHIN.timeout);
+    page.on('request', (request) => requested.add(new URL(request.url()).pathname));
     page.on('pageerror', ({ message }) => errors.push(message));
     onTestFinished(async () => {
       await page.close();
@@ -76,6 +67,18 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     return page;
   }
   const hashOf = (page: Page) => page.locator('[aria-busy=false] [data-hash]').textContent();
+
+  it.each(SCENARIO_IDS)('downloads under 320 kB gzipped for the scenario %s', async (scenario) => {
+    requested.clear();
+    await hashOf(await open(`#scenario=${scenario}`));
+    const sizes = [...requested].map((path) => {
+      const file = join(built.directory, 'web', path === '/' ? 'index.html' : path);
+      return gzipSync(readFileSync(file)).length;
+    });
+    // The page, its style and script, the worker, and what that has loaded.
+    expect(sizes.length).toBeGreaterThan(4);
+    expect(sizes.reduce((a, b) => a + b)).toBeLessThan(320_000);
+  });
 
   it("has the trace hash of Node in every scenario, and its controls fit a phone's first screen", async () => {
     const demo = await headless();

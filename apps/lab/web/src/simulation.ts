@@ -19,7 +19,7 @@ let idle: Worker | undefined;
 export function useSimulation(plan: Plan): Simulation {
   const [state, setState] = useState<Simulation & { plan?: Plan }>({});
   useEffect(() => {
-    const worker = idle ?? new Worker(new URL('./worker.ts', import.meta.url));
+    const worker = idle ?? new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
     let isBusy = true;
     idle = undefined;
     worker.onmessage = ({ data }: MessageEvent<Report>) => {
