@@ -103,6 +103,7 @@ export class Network extends SimulatedCluster {
       const onLeader = (leader: string): void => client.setLeader(leader);
       followMembers({
         transport,
+        clock,
         given: new Map(),
         urlOf: () => undefined,
         onChange() {},

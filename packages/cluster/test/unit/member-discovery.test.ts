@@ -1,14 +1,19 @@
 /** How a client acts on stale, uncommitted and foreign membership announcements. */
+import { ManualClock } from '@ds/clock/memory';
 import type { Channel } from '@ds/transport';
 import { expect, it } from 'vitest';
 import { type Announcement, followMembers } from '../../src/member/membership/member-discovery.ts';
 
-function follow(given: Record<string, string>) {
+const UNCONNECTED = { peers: () => [], onPeer: () => () => {} };
+
+function follow(given: Record<string, string>, clock = new ManualClock()) {
   const urls = { ...given };
   let deliver: (from: string, announcement: Announcement) => void = () => {};
   const channel = { onMessage: (handle: typeof deliver) => (deliver = handle) };
   followMembers({
+    clock,
     transport: {
+      ...UNCONNECTED,
       channel: <M>() => channel as unknown as Channel<M>,
       setNode: (id, url) => (urls[id] = url),
       removeNode: (id) => delete urls[id],
@@ -42,6 +47,15 @@ it('a given address is used until the member moves', () => {
   expect(announce(2, { a: 'moved' })).toEqual({ a: 'moved' });
 });
 
+it('a given address that does not connect takes turns with an announced one that may be dialled', () => {
+  const clock = new ManualClock();
+  const urls = follow({ a: 'old', b: 'tunnel' }, clock)(1, { a: 'A', b: 'unusable' });
+  clock.advance(4_000);
+  expect(urls).toEqual({ a: 'A', b: 'tunnel' });
+  clock.advance(4_000);
+  expect(urls).toEqual({ a: 'old', b: 'tunnel' });
+});
+
 it('the last member that can be dialled is kept', () => {
   const announce = follow({ a: 'A' });
   announce(1, { a: 'A' });
@@ -53,7 +67,8 @@ it('a client follows the leader of the highest term of its own cluster', () => {
   const channel = { onMessage: (handle: typeof deliver) => (deliver = handle) };
   const leaders: string[] = [];
   followMembers({
-    transport: { channel: <M>() => channel as unknown as Channel<M> },
+    clock: new ManualClock(),
+    transport: { ...UNCONNECTED, channel: <M>() => channel as unknown as Channel<M> },
     given: new Map(),
     urlOf: () => undefined,
     onChange: () => {},

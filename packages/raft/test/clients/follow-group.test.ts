@@ -1,5 +1,7 @@
+import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { type Announcement, MemberList } from '../../src/clients/member-list.ts';
+import { connectRaftGroup } from '../../src/index.ts';
 import { collect, groupWorld } from './group-world.ts';
 
 it('a client that was given one member learns the others, and outlives them all', async () => {
@@ -24,9 +26,38 @@ it('a client that was given one member learns the others, and outlives them all'
   expect(problems.filter((problem) => problem.startsWith('web'))).toEqual([]);
 });
 
+it('a client that starts after a member has moved dials its announced address', async () => {
+  const { world, members, add, settle } = await groupWorld();
+  await settle(members.a!.node.changeMembers([{ type: 'voter', id: 'b', address: 'ws://new' }]));
+  await world.runFor(500);
+
+  // This transport dials addresses, and does not find `b` at its old one.
+  const links = { b: { url: 'ws://old' } };
+  await add('web', ({ transport: inner, ...ports }) => {
+    const transport = {
+      self: inner.self,
+      maxMessageBytes: inner.maxMessageBytes,
+      channel: inner.channel.bind(inner),
+      onPeer: inner.onPeer.bind(inner),
+      close: () => inner.close(),
+      status: () => ({ ...inner.status(), links }),
+      peers: () => [...inner.peers()].filter((id) => id !== 'b'),
+      setPeer: (id: string, url: string) => Object.assign(links, { [id]: { url } }),
+    };
+    return connectRaftGroup({ ...ports, transport, members: ['a', 'b'] });
+  });
+
+  await world.runFor(3_000);
+  expect(links.b.url).toBe('ws://old');
+  await world.runFor(2_000);
+  expect(links.b.url).toBe('ws://new');
+});
+
 function memberList() {
   const dialled = new Map<string, string>();
   const list = new MemberList({
+    transport: { peers: () => dialled.keys(), onPeer: () => () => {} },
+    clock: new ManualClock(),
     members: ['a'],
     givenUrl: (id) => (id === 'a' ? 'ws://proxy' : undefined),
     urlOf: (address) => address,

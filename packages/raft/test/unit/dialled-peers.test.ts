@@ -1,3 +1,4 @@
+import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { AddressBook } from '../../src/driver/discovery/address-book.ts';
@@ -19,6 +20,7 @@ function network(links: Record<string, { url: string; revision?: number }> = {},
     const book = new AddressBook({
       self: 'a',
       transport: transport as never,
+      clock: new ManualClock(),
       remembered,
       refused: expect.unreachable,
     });

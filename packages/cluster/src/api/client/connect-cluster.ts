@@ -31,8 +31,9 @@ import { RemoteClient } from './remote-client.ts';
 export interface ConnectClusterOptions {
   /**
    * Member names and addresses, as passed to `openCluster`. One member is enough: the client learns
-   * the others from it, and follows membership changes. A given address overrides the advertised
-   * one until that member moves. A client with only `wss://` addresses never dials `ws://`.
+   * the others from it, and follows membership changes. A given address comes before the advertised
+   * one, which is tried while it does not connect. A client with only `wss://` addresses never dials
+   * `ws://`.
    */
   readonly members: Readonly<Record<string, string>>;
   /**
@@ -146,8 +147,9 @@ export async function connectWithClock(
   // A client that was given only encrypted addresses must never send its token in plain text.
   const isEncrypted = Object.values(members).every((address) => /^wss:/i.test(address));
   const scheme = isEncrypted ? /^wss:[/][/]/i : /^wss?:[/][/]/i;
-  followMembers({
+  const stopFollowing = followMembers({
     transport,
+    clock,
     given: new Map(servers.map((member) => [member, clientUrl(members[member]!)])),
     urlOf: (address) =>
       scheme.test(address) && URL.canParse(address) ? clientUrl(address) : undefined,
@@ -166,6 +168,7 @@ export async function connectWithClock(
     for (const problem of problems) onProblem(problem);
   } catch (cause) {
     const why = names.map((member) => transport.problemWith(member)?.message).join('; ');
+    stopFollowing();
     await transport.close();
     signal?.throwIfAborted();
     const needed = id ? 'the token must not be revoked' : 'opened with the same token';
@@ -177,6 +180,7 @@ export async function connectWithClock(
   client = new RemoteClient({
     servers,
     transport,
+    onClose: stopFollowing,
     clock,
     random,
     leaseMs,

@@ -46,6 +46,8 @@ export interface RemoteClientOptions {
   readonly servers: readonly string[];
   /** Closed together with the client. */
   readonly transport: Transport;
+  /** Ends other work on `transport`, before that is closed. */
+  readonly onClose?: (() => void) | undefined;
   readonly clock: Clock;
   /** For the journal, the stores and the services, which store wall times. @default clock */
   readonly agreedClock?: Clock | undefined;
@@ -76,6 +78,7 @@ const KV_MAX_WAIT_MS = 15_000;
 export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
   readonly #transport: Transport;
+  readonly #onClose: (() => void) | undefined;
   readonly #admission: Admission | undefined;
   readonly #hasGrants: boolean;
   readonly #clock: Clock;
@@ -101,6 +104,7 @@ export class RemoteClient extends ClusterApi {
     admission,
     hasGrants = false,
     agreedClock,
+    onClose,
     ...options
   }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
@@ -122,6 +126,7 @@ export class RemoteClient extends ClusterApi {
     super({ self: self ?? transport.self, client, clock, agreedClock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
+    this.#onClose = onClose;
     this.#admission = admission;
     this.#hasGrants = hasGrants;
     this.#clock = clock;
@@ -288,6 +293,7 @@ export class RemoteClient extends ClusterApi {
   }
 
   protected async closeResources(): Promise<void> {
+    this.#onClose?.();
     this.#leaderCaller?.close();
     await this.#stores?.close();
     await this.#transport.close();

@@ -88,7 +88,8 @@ function connect(
   );
   followMembers({
     transport,
-    // The tunnel needs no addresses.
+    clock: systemClock,
+    // The tunnel needs no addresses, so there is nothing to stop at the end.
     given: new Map(servers.map((server) => [server, ''])),
     urlOf: () => '',
     onChange: (current) => member.setServers(current),

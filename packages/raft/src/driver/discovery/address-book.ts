@@ -6,33 +6,27 @@
  * The given address is tried first, and the two alternate until one connects. An address from a
  * newer configuration replaces both. The address of a removed member may be withdrawn (dialled-peers.ts).
  */
+import type { Clock } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
 import { type Configuration, memberInfo, membersOf } from '../../configuration/configuration.ts';
 import type { RaftTransport } from '../../interfaces/node.ts';
+import { AlternateAddresses } from './alternate-addresses.ts';
 import { DialledPeers, type DiallingGroup } from './dialled-peers.ts';
 
 export interface AddressBookOptions {
   readonly self: NodeId;
   readonly transport: RaftTransport;
+  readonly clock: Clock;
   /** The configuration found in the log at startup. */
   readonly remembered: Configuration;
   readonly refused: (id: NodeId, error: Error) => void;
-}
-
-/** Checks without a connection before switching to the other address. */
-const MAX_FAILED_CHECKS = 3;
-
-interface AddressCandidates {
-  readonly current: string;
-  readonly other: string;
-  readonly failedChecks: number;
 }
 
 export class AddressBook implements DiallingGroup {
   readonly #options: AddressBookOptions;
   /** Addresses in the latest configuration. */
   readonly #known = new Map<NodeId, string>();
-  readonly #candidates = new Map<NodeId, AddressCandidates>();
+  readonly #alternates: AlternateAddresses;
   readonly #dialled: DialledPeers;
   #members: readonly NodeId[];
   /** Former members that the transport may still be dialling. */
@@ -43,14 +37,19 @@ export class AddressBook implements DiallingGroup {
     this.#members = membersOf(options.remembered);
     this.#dialled = DialledPeers.of(options.transport);
     this.#dialled.groups.add(this);
+    this.#alternates = new AlternateAddresses({
+      transport: options.transport,
+      clock: options.clock,
+      dial: (id, address) => this.#setPeer(id, address),
+      dialledAddress: (id) => this.#dialled.urlOf(id),
+    });
 
-    const links = options.transport.status().links ?? {};
     for (const id of Object.keys(options.remembered.places)) {
       const { address } = memberInfo(options.remembered, id);
-      const given = Object.hasOwn(links, id) ? links[id]!.url : undefined;
+      const given = this.#dialled.urlOf(id);
       if (given === undefined || given === address || address === '') continue;
       this.#known.set(id, address);
-      this.#candidates.set(id, { current: given, other: address, failedChecks: 0 });
+      this.#alternates.set(id, given, address);
     }
   }
 
@@ -60,6 +59,7 @@ export class AddressBook implements DiallingGroup {
 
   close(): void {
     this.#dialled.groups.delete(this);
+    this.#alternates.close();
   }
 
   /** Applies the addresses that changed in a new configuration. */
@@ -70,7 +70,7 @@ export class AddressBook implements DiallingGroup {
     for (const [id, { address }] of Object.entries(places)) {
       if (id === this.#options.self || address === '' || this.#known.get(id) === address) continue;
       this.#known.set(id, address);
-      this.#candidates.delete(id);
+      this.#alternates.delete(id);
       this.#setPeer(id, address);
     }
   }
@@ -79,26 +79,15 @@ export class AddressBook implements DiallingGroup {
     for (const id of this.#members.filter((each) => !members.includes(each))) {
       this.#removed.add(id);
       this.#known.delete(id);
-      this.#candidates.delete(id);
+      this.#alternates.delete(id);
     }
     for (const id of members) this.#removed.delete(id);
     this.#members = members;
   }
 
-  /** Called periodically. Releases removed members, and switches unreachable peers to their other address. */
+  /** Called periodically. Releases removed members. */
   checkConnections(): void {
     for (const id of this.#removed) if (this.#dialled.release(id)) this.#removed.delete(id);
-    if (this.#candidates.size === 0) return;
-    const connected = new Set(this.#options.transport.peers());
-    for (const [id, { current, other, failedChecks }] of this.#candidates) {
-      if (connected.has(id)) this.#candidates.set(id, { current, other, failedChecks: 0 });
-      else if (failedChecks < MAX_FAILED_CHECKS) {
-        this.#candidates.set(id, { current, other, failedChecks: failedChecks + 1 });
-      } else {
-        this.#candidates.set(id, { current: other, other: current, failedChecks: 0 });
-        this.#setPeer(id, other);
-      }
-    }
   }
 
   #setPeer(id: NodeId, address: string): void {
