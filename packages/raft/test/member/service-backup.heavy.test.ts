@@ -3,6 +3,7 @@ import { type NodeEnvironment, World } from '@ds/sim';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RaftDriver } from '../../src/driver/driver.ts';
 import { backupRaftGroup, backupRaftMember, verifyRaftBackup } from '../../src/index.ts';
+import { RaftNodeHandle } from '../../src/node/open-node.ts';
 import { collect, finish, runOn } from '../simulation/backup-scenario.ts';
 import {
   checkBackup,
@@ -78,6 +79,25 @@ it('a job that dies during the hold delays writes for a second, and fails none',
   expect(callers.longestWriteMs).toBeGreaterThan(900);
   expect(callers.longestWriteMs).toBeLessThan(1_100);
   expect(callers.errors).toEqual([]);
+});
+
+it('a hold that follows another in the same instant lets its writes through', async () => {
+  const { world, on, done } = await service({ hasRing: false });
+  world.crash('callers');
+  const leader = on(on('a').x.status().leader!).x;
+  await done(leader.propose(['cy', 0]));
+  const driver = RaftNodeHandle.driverOf(leader.node as RaftNodeHandle);
+  const { signal } = new AbortController();
+  void driver.holdProposals(signal);
+  let isApplied = false;
+  void leader.propose(['cy', 1]).then(() => (isApplied = true));
+  await world.runFor(900);
+  expect(isApplied).toBe(false);
+
+  driver.releaseProposals();
+  void driver.holdProposals(signal);
+  await world.runFor(50);
+  expect(isApplied).toBe(true);
 });
 
 it('a backup of busy groups whose leaders do not hold fails, and names them', async () => {
