@@ -58,7 +58,7 @@ export function openGroup(
 
 export async function openService(
   host: NodeEnvironment,
-  { hasRing = true } = {},
+  { hasRing = true }: { hasRing?: boolean } = {},
 ): Promise<Service> {
   const { transport, fileSystem, clock, random } = host;
   const ports = { transport, fileSystem, clock, random, onProblem() {} };
