@@ -26,12 +26,17 @@ export function otherGroupError(server: NodeId): RaftError {
 
 /** Returns the abort reason itself, adding the last failure as its `cause` if it has none. */
 export function withCause(reason: unknown, server: NodeId, failure: unknown): unknown {
-  if (!isError(reason) || reason.cause !== undefined) return reason;
   const text = `'${server}' has not responded: check that it is up and serves clients`;
   const value =
     failure instanceof Overload
       ? new RaftError('RAFT_OVERLOADED', `${failure.message}: ${OVERLOAD_REMEDY}`)
       : new Error(text, { cause: failure });
-  Reflect.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
+  setCause(reason, value);
   return reason;
+}
+
+/** Gives an abort reason that is an error its `cause`, unless it has one. */
+export function setCause(reason: unknown, value: unknown): void {
+  if (!isError(reason) || reason.cause !== undefined) return;
+  Reflect.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
 }

@@ -39,6 +39,8 @@ export interface StateOptions {
     | undefined;
   readonly query?: ((state: unknown, query: unknown) => unknown) | undefined;
   readonly encoding?: RaftEncoding | undefined;
+  /** No option of the user: decodes the commands of `execute`, if not all have the `encoding`. */
+  readonly decodeCommand?: ((command: Uint8Array) => unknown) | undefined;
   readonly acceptNewOutcomes?: boolean | undefined;
   readonly applyVersion?: string | undefined;
 }
@@ -80,6 +82,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
     );
   }
   const { encode, decode } = CODECS[encoding];
+  const { decodeCommand = decode } = options;
   const runApply = (state: unknown, command: Uint8Array, entry: CommittedEntry): Uint8Array => {
     const result = apply!(state, decode(command), entry);
     // The state machine rejects a promise with the remedy.
@@ -93,7 +96,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
   /** A former `apply` keeps its entry. A third parameter with a default, such as the time, does not count. */
   const takesEntry = runCommand === apply || runCommand.length > 2;
   const run: Run = (state, entry) => {
-    const command = decode(entry.command);
+    const command = decodeCommand(entry.command);
     const result = takesEntry ? runCommand(state, command, entry) : runCommand(state, command);
     if (!isPromise(result)) return encode('execute: the result', result);
     // The command is refused below; an unhandled rejection would also terminate the process.

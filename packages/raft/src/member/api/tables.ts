@@ -1,0 +1,147 @@
+/**
+ * The tables of `@ds/storage` as a member's state. That package has the records, the indexes and their
+ * upkeep; this file connects them to the group.
+ *
+ * A *step* of the upkeep declares a member's indexes, builds or drops a slice of one, or expires records.
+ * It is proposed and executed like a command, so the log holds only its effect, and members with any
+ * code stay equal. A step begins with a byte that no JSON text begins with. A leader without tables
+ * therefore refuses it, and never passes it to an `execute` that expects the user's commands.
+ */
+import type { Clock } from '@ds/clock';
+import { isPromise, pooledText } from '@ds/internal';
+import {
+  StorageError,
+  type TableReaders,
+  type Tables,
+  type TableWriters,
+  type TypedReader,
+  type TypedTransaction,
+  typedReader,
+} from '@ds/storage';
+import type { TableSet, TableStep } from '@ds/storage/internal';
+import { messageOf, RaftError } from '../../errors.ts';
+import { CommandRefusal } from '../../refusal.ts';
+import { CODECS } from '../codec.ts';
+import type { BackgroundParts } from '../service/leader-task.ts';
+import type { MemberMachine } from '../state/member-machine.ts';
+import type { StateOptions } from '../state/member-state.ts';
+import { INDEX_BUILDING } from './index-waits.ts';
+import type { CommandContext, Commands, NamedRules, Queries } from './named-calls.ts';
+
+/** The third argument of a command or a query on tables. */
+export interface TablesContext<Store = TypedTransaction> extends CommandContext {
+  /** The store's other keys, as for moving them into a table. Those that begin with `null` are the tables'. */
+  readonly store: Store;
+}
+
+export type TableCommands<T extends Tables> = Commands<TableWriters<T>, TablesContext>;
+export type TableQueries<T extends Tables> = Queries<TableReaders<T>, TablesContext<TypedReader>>;
+
+const STEP_MARK = '$';
+const STEP_FAILED = '$step-failed';
+
+/** A decoded step. No command that a caller sends is an instance. */
+class StepCommand {
+  readonly step: TableStep;
+
+  constructor(step: TableStep) {
+    this.step = step;
+  }
+}
+
+export interface GroupTablesParts {
+  readonly tables: TableSet;
+  readonly clock: Clock;
+  readonly members: () => readonly string[];
+}
+
+/** Returns the rules that run `named` on the tables, and the steps of their upkeep. */
+export function rulesOnTables(
+  named: NamedRules,
+  { tables, clock, members }: GroupTablesParts,
+): Pick<StateOptions, 'execute' | 'query' | 'decodeCommand'> {
+  function call(run: NamedRules['execute'], store: TypedReader, asked: unknown): unknown {
+    const now = clock.now();
+    const context = { now, store };
+    let unfinished: unknown;
+    const db = tables.views(store, now, (error) => (unfinished = error));
+    try {
+      const result = run(db, asked, context);
+      // The user's code may have caught the error, and taken it for a duplicate or a missing record.
+      if (unfinished === undefined) return result;
+      // The member refuses a promise, and handles its rejection.
+      if (isPromise(result)) return result;
+    } catch (error) {
+      if (unfinished === undefined) throw isDuplicate(error) ? refusal('duplicate', error) : error;
+    }
+    throw refusal(INDEX_BUILDING, unfinished);
+  }
+
+  function runStep(store: TypedTransaction, step: TableStep): unknown {
+    try {
+      return tables.runStep(store, step, { now: clock.now(), members });
+    } catch (error) {
+      throw refusal(STEP_FAILED, error);
+    }
+  }
+
+  const { decode } = CODECS.json;
+  return {
+    decodeCommand: (command) =>
+      command[0] === STEP_MARK.charCodeAt(0)
+        ? new StepCommand(decode(command.subarray(1)) as TableStep)
+        : decode(command),
+    execute: (store, command) =>
+      command instanceof StepCommand
+        ? runStep(store as TypedTransaction, command.step)
+        : call(named.execute, store as TypedTransaction, command),
+    query: (store, query) => call(named.query, store as TypedReader, query),
+  };
+}
+
+function isDuplicate(error: unknown): boolean {
+  return error instanceof StorageError && error.code === 'STORAGE_EXISTS';
+}
+
+function refusal(code: string, cause: unknown): CommandRefusal {
+  return new CommandRefusal(code, { message: messageOf(cause) });
+}
+
+export interface UpkeepParts extends BackgroundParts {
+  readonly machine: MemberMachine;
+  readonly propose: (command: Uint8Array, options: { signal: AbortSignal }) => Promise<Uint8Array>;
+}
+
+/**
+ * Starts this member's part of the upkeep, which lasts until the member stops.
+ * @throws {StorageError} `STORAGE_FORMAT` if a table is stored under another key than it declares
+ */
+export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
+  const { node, machine, clock, stopped: signal, warn, propose } = parts;
+  const state = typedReader(machine);
+  if (!machine.isRestoring) tables.checkKeys(state);
+
+  async function run(step: TableStep): Promise<unknown> {
+    try {
+      const command = pooledText(STEP_MARK + JSON.stringify(step));
+      return CODECS.json.decode(await propose(command, { signal }));
+    } catch (error) {
+      const isUnread = error instanceof RaftError && error.code === 'RAFT_REFUSED';
+      if (!isUnread || error.refusalCode === STEP_FAILED || leads()) throw error;
+      throw new Error('the leader has no tables; deploy them on every member', { cause: error });
+    }
+  }
+
+  const leads = (): boolean => node.status().role === 'leader';
+  const isCurrent = (): boolean => {
+    const { leader, members } = node.status();
+    return leader !== undefined && members.includes(node.self) && !machine.isRestoring;
+  };
+  void tables
+    .upkeep({
+      ...{ self: node.self, clock, signal, leads, run, report: warn },
+      state: () => (isCurrent() ? state : undefined),
+      members: () => node.status().members,
+    })
+    .keepUp();
+}

@@ -1,0 +1,222 @@
+import {
+  type Table,
+  type TableOptions,
+  type TableReaders,
+  type TableWriters,
+  table,
+} from '@ds/storage';
+import { openLsmStore } from '@ds/storage-lsm';
+import { describe, expect, it } from 'vitest';
+import {
+  connectRaftGroup,
+  type NamedMember,
+  openRaftMember,
+  type TablesContext,
+  type TypedTransaction,
+} from '../../src/index.ts';
+import { openMemoryGroup } from '../../src/memory.ts';
+import { collect, FOUNDERS, simulatedWorld } from '../clients/group-world.ts';
+import { runOn } from '../simulation/backup-scenario.ts';
+
+type User = { id: number; email?: string; city?: string; until?: number };
+type Db = TableWriters<{ users: Table<User> }>;
+type Reader = TableReaders<{ users: Table<User> }>;
+
+const commands = {
+  save(db: Db, users: User[]) {
+    for (const user of users) db.users.put(user);
+  },
+  /** Careless code, which takes every error for a duplicate. */
+  register(db: Db, user: User) {
+    try {
+      db.users.put(user);
+      return 'registered';
+    } catch {
+      return 'taken';
+    }
+  },
+  move(db: Db, _: undefined, { store }: TablesContext) {
+    for (const { key, value } of [...store.range({ prefix: ['user'], limit: 100 })]) {
+      db.users.put(value as User);
+      store.delete(key);
+    }
+  },
+};
+const queries = {
+  byId: (db: Reader, id: number) => db.users.get({ id }),
+  inCity: (db: Reader, city: string) => db.users.find({ city }).length,
+};
+type Member = NamedMember<typeof commands, typeof queries>;
+
+function code(options: Partial<TableOptions<User>> = {}, more: object = {}) {
+  const tables = { users: table<User>({ key: 'id', ...options }) };
+  return { tables, commands, queries, ...more };
+}
+
+/** `a` is the first leader. */
+async function group(first: object, ids = FOUNDERS) {
+  const simulated = simulatedWorld();
+  const { world, problems } = simulated;
+  const members: Record<string, Member> = {};
+  async function deploy(id: string, rules: object): Promise<void> {
+    if (id in members) world.crash(id);
+    members[id] = (await runOn(world, id, ({ transport, clock, random, fileSystem }) =>
+      openRaftMember({
+        ...{ members: ids, bootstrap: true, transport, clock, random, fileSystem },
+        ...{ directory: 'data', segmentBytes: 2 ** 16, openStore: openLsmStore },
+        electionPriority: id === 'a' ? 1 : 0,
+        onProblem: (problem: string) => void problems.push(`${id}: ${problem}`),
+        ...rules,
+      } as never),
+    )) as never;
+  }
+  for (const id of ids) await deploy(id, first);
+  await simulated.until(() => members.a!.status().role === 'leader');
+  const connect = () =>
+    simulated.add('web', (ports) => connectRaftGroup<Member>({ ...ports, members: ids }));
+  return { ...simulated, members, deploy, connect };
+}
+
+it('a command writes typed tables, and a duplicate refuses all of it', async () => {
+  await using memory = await openMemoryGroup({
+    members: ['a'],
+    tables: { users: table<User>({ key: 'id', unique: ['email'] }) },
+    commands: { add: (db, users: User[]) => users.map((user) => db.users.put(user)).length },
+    queries: { byEmail: (db, email: string) => db.users.get({ email }) },
+  });
+  const { propose, query } = memory.member('a');
+  expect((await propose(['add', [{ id: 1, email: 'x' }]])) satisfies number).toBe(1);
+  const both = [
+    { id: 2, email: 'y' },
+    { id: 3, email: 'x' },
+  ];
+  await expect(propose(['add', both])).rejects.toMatchObject({ refusalCode: 'duplicate' });
+  expect([(await query(['byEmail', 'x']))?.id, await query(['byEmail', 'y'])]).toEqual([
+    1,
+    undefined,
+  ]);
+});
+
+it.each([
+  { ...code(), initial: {} },
+  { tables: code().tables, execute() {} },
+  { commands, onExpire: {} },
+])('tables need commands and a store: %#', async (rules) => {
+  await expect(openMemoryGroup(rules as never)).rejects.toThrow('tables, commands and openStore');
+});
+
+describe.each(['member', 'client'])('a call on a %s that needs an unfinished index', (entrance) => {
+  /** A record that cannot be indexed stops both builds, until `repair`. */
+  async function stuck() {
+    const running = await group(code(), ['a']);
+    const { members, settle, deploy, connect } = running;
+    await settle(members.a!.propose(['save', [{ id: 1, email: {}, city: {} } as never]]));
+    await deploy('a', code({ unique: ['email'], indexes: ['city'] }));
+    const caller = entrance === 'member' ? members.a! : await connect();
+    const repair = () => settle(caller.propose(['save', [{ id: 1, city: 'Oslo' }]]));
+    return { ...running, caller, repair };
+  }
+
+  it('waits, says so once, and then has its right outcome, although its code caught the error', async () => {
+    const { world, caller, problems, repair, settle } = await stuck();
+    const calls = Promise.all([
+      caller.propose(['register', { id: 2, email: 'x' }]),
+      caller.query(['inCity', 'Oslo']),
+    ]);
+    const { seen } = collect(caller.watch(['inCity', 'Oslo']));
+    await world.runFor(13_000);
+    const waits = problems.filter((problem) => problem.includes('waited'));
+    expect(waits).toEqual([expect.stringMatching(/10 seconds: the .*index .* is being built/)]);
+
+    await repair();
+    expect(await settle(calls)).toEqual(['registered', 1]);
+    await world.runFor(1_000);
+    expect(seen).toEqual([1]);
+  });
+
+  it('names the index as the cause of its abort, and ends with a close', async () => {
+    const { world, caller, settle } = await stuck();
+    const stop = new AbortController();
+    const aborted = caller
+      .query(['inCity', 'Oslo'], { signal: stop.signal })
+      .catch((error) => error);
+    const closed = caller.propose(['register', { id: 2, email: 'x' }]).catch((error) => error);
+    await world.runFor(2_000);
+
+    stop.abort();
+    expect((await settle(aborted, 1)).cause.message).toContain("[city] of the table 'users'");
+    await settle(Promise.resolve(caller.close()));
+    expect(await settle(closed, 1)).toMatchObject({ code: 'RAFT_CLOSED' });
+  });
+
+  it('holds up no other call, however many wait', async () => {
+    const { world, caller, settle } = await stuck();
+    for (let id = 2; id < 1_100; id += 1) {
+      caller.propose(['register', { id, email: `${id}` }]).catch(() => {});
+    }
+    await world.runFor(10);
+    await settle(caller.propose(['save', [{ id: 0 }]]), 200);
+  });
+});
+
+it('an old leader builds the index of a new follower, and reports the duplicates', async () => {
+  const { members, problems, settle, deploy, until } = await group(code());
+  const users = [1, 2].map((id) => ({ id, email: 'x', city: 'Oslo' }));
+  await settle(members.a!.propose(['save', users]));
+  await deploy('b', code({ indexes: ['city'], unique: ['email'] }));
+
+  expect(await settle(members.b!.query(['inCity', 'Oslo']))).toBe(2);
+  await until(() => problems.length > 0);
+  expect(problems).toEqual([expect.stringMatching(/^a: .*\[email\].*\[1\] and \[2\]/)]);
+});
+
+it('a changed key is refused at the start', async () => {
+  const { members, settle, deploy } = await group(code(), ['a']);
+  await settle(members.a!.propose(['save', [{ id: 1 }]]));
+  await settle(members.a!.close());
+  await expect(deploy('a', code({ key: 'email' }))).rejects.toMatchObject({
+    code: 'STORAGE_FORMAT',
+  });
+  await deploy('a', code());
+  expect(await settle(members.a!.query(['byId', 1]))).toEqual({ id: 1 });
+});
+
+it('an execute never gets a step of the tables, and a command can move its keys', async () => {
+  const executed: unknown[] = [];
+  const execute = (store: TypedTransaction, user: User) => {
+    executed.push(user);
+    store.put(['user', user.id], user);
+  };
+  const { world, members, problems, settle, deploy } = await group({ execute });
+  await settle(members.a!.propose({ id: 1, city: 'Oslo' } as never));
+  await deploy('b', code({ indexes: ['city'] }));
+  await world.runFor(10_000);
+  expect(executed).toHaveLength(1);
+  expect(problems).toEqual([expect.stringMatching(/^b: .*the leader has no tables/)]);
+
+  for (const id of ['c', 'a']) await deploy(id, code({ indexes: ['city'] }));
+  await settle(members.b!.propose(['move']));
+  expect(await settle(members.c!.query(['inCity', 'Oslo']))).toBe(1);
+});
+
+it('a failing onExpire backs off, is reported once, and holds up no other record', async () => {
+  const onExpire = {
+    users(_db: Db, { id }: User) {
+      if (id === 1) throw new Error('a bug');
+    },
+  };
+  const { world, members, problems, settle } = await group(
+    code({ expires: 'until' }, { onExpire }),
+    ['a'],
+  );
+  const { propose, query, status } = members.a!;
+  await settle(propose(['save', [1, 2].map((id) => ({ id, until: id }))]));
+  await world.runFor(1_000);
+  const { lastIndex } = status();
+  await world.runFor(60_000);
+
+  expect(status().lastIndex - lastIndex).toBeLessThanOrEqual(7);
+  expect(problems).toEqual([expect.stringMatching(/\[1\] of 'users' cannot expire: a bug/)]);
+  const found = await settle(Promise.all([query(['byId', 1]), query(['byId', 2])]));
+  expect(found).toEqual([{ id: 1, until: 1 }, undefined]);
+});
