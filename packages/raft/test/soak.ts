@@ -17,6 +17,7 @@ import { REPLACEMENTS, runReplacement } from './simulation/replace-hosts-scenari
 import { runRollingDeploy } from './simulation/rolling-deploy-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 import { runServiceBackups } from './simulation/service-backup-scenario.ts';
+import { runTables } from './simulation/tables-scenario.ts';
 
 /** Each resolves to the counters of one run, and rejects if the run violates a property. */
 const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
@@ -38,6 +39,7 @@ const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
   'replace-hosts': (seed) => runReplacement(seed, variantOf(seed, REPLACEMENTS)),
   backups: runBackups,
   'service-backups': runServiceBackups,
+  tables: runTables,
   founders: runFounders,
   operator: runOperator,
   kv: async (seed) => ({ calls: (await runKv(seed)).length }),
