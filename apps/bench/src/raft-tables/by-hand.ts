@@ -1,0 +1,3 @@
+import { measure } from './workload.ts';
+
+await measure(import.meta.dirname, 'by hand');
