@@ -5,7 +5,8 @@
  *    same old state every night. One whose state differs from the leader's declines.
  * 2. Once one has answered, ask all for the id of their group, and fail if those differ. A member that
  *    has lost its disk may have founded an empty group, whose backup would replace the last good one.
- *    The answers also name the other groups that follow the same ring, and those join the backup.
+ *    The answers of both steps name the other groups of the same ring, and those join the backup. Step 2
+ *    may get no answer in time, and the member of step 1 may be starting, with only some groups open.
  * 3. Ask the member of step 1 for a snapshot that includes the index of its read.
  *
  * That is all for one group. Several groups refer to each other: a saga in one has reserved a seat in
@@ -92,7 +93,9 @@ async function findSources(
     const found = await Promise.all(remaining.map((group) => findSource(group, attempt)));
     for (const { ringGroups, ...source } of found) {
       sources.push(source);
-      for (const name of ringGroups) if (!groups.has(name)) groups.set(name, open(name));
+      for (const name of [...source.ready.ringGroups, ...ringGroups]) {
+        if (!groups.has(name)) groups.set(name, open(name));
+      }
     }
   }
   return sources;

@@ -133,6 +133,13 @@ it('a group that is closed on one node is still backed up, but not by that node'
   expect(await namesIn(await done(collect(ofJob('x'))))).toBe('xy');
 });
 
+it('a job whose links are too slow to identify the members still gets all groups', async () => {
+  const { world, done, ofJob } = await service();
+  world.crash('callers');
+  for (const id of NODES) world.link(id, 'job').configure({ delay: { kind: 'constant', ms: 600 } });
+  expect(await namesIn(await done(collect(ofJob('x'))))).toBe('xyz');
+});
+
 it('two members of one name are refused', async () => {
   const { on, done } = await service({ hasRing: false });
   const backup = collect(backupRaftMember([on('a').x, on('b').x]));
