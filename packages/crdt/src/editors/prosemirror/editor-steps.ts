@@ -11,10 +11,11 @@
  */
 import { Fragment, Mark, type Node, Slice } from 'prosemirror-model';
 import type { Transaction } from 'prosemirror-state';
+import { commonRuns } from '../../document/fields/word-diff.ts';
 import { isSameNode, sharedEnds } from './shared-nodes.ts';
 
-/** Bounds the table of the quadratic algorithm that aligns two lists. */
-const MAX_ALIGNED_CELLS = 250_000;
+/** Bounds the work of aligning two lists, which is quadratic in their differences. */
+const MAX_COMPARISONS = 250_000;
 
 /** Adds the steps that make the transaction's document equal to `target`. Returns whether they did. */
 export function stepTo(change: Transaction, target: Node): boolean {
@@ -186,52 +187,14 @@ interface Gap {
 
 /** Returns the differences around a longest common subsequence, or one gap if that is too costly. */
 function gapsBetween<T>(a: ArrayLike<T>, b: ArrayLike<T>, isSame: (a: T, b: T) => boolean): Gap[] {
-  let from = 0;
-  let to = a.length;
-  let end = b.length;
-  while (from < to && from < end && isSame(a[from] as T, b[from] as T)) from += 1;
-  while (from < to && from < end && isSame(a[to - 1] as T, b[end - 1] as T)) {
-    to -= 1;
-    end -= 1;
-  }
-
-  const rows = to - from;
-  const columns = end - from;
-  if (rows + columns === 0) return [];
-  if (rows * columns <= 1 || rows * columns > MAX_ALIGNED_CELLS) {
-    return [{ from, to, start: from, end }];
-  }
-
-  // Each cell has the length of the longest common subsequence from its row and column on.
-  const lengths = new Uint16Array((rows + 1) * (columns + 1));
-  const at = (row: number, column: number): number =>
-    lengths[row * (columns + 1) + column] as number;
-  const matches = (row: number, column: number): boolean =>
-    isSame(a[from + row] as T, b[from + column] as T);
-  for (let row = rows - 1; row >= 0; row -= 1) {
-    for (let column = columns - 1; column >= 0; column -= 1) {
-      lengths[row * (columns + 1) + column] = matches(row, column)
-        ? at(row + 1, column + 1) + 1
-        : Math.max(at(row + 1, column), at(row, column + 1));
-    }
-  }
-
-  // Follow the table, and collect what lies between the matches.
+  const runs = commonRuns(a, b, isSame, MAX_COMPARISONS) ?? [];
   const gaps: Gap[] = [];
-  let gap: Gap | undefined;
-  let row = 0;
-  let column = 0;
-  while (row < rows || column < columns) {
-    if (row < rows && column < columns && matches(row, column)) {
-      row += 1;
-      column += 1;
-      gap = undefined;
-      continue;
-    }
-    if (!gap) gaps.push((gap = { from: from + row, to: 0, start: from + column, end: 0 }));
-    if (column === columns || (row < rows && at(row + 1, column) >= at(row, column + 1))) row += 1;
-    else column += 1;
-    [gap.to, gap.end] = [from + row, from + column];
+  let from = 0;
+  let start = 0;
+  for (const { count, atA, atB } of [...runs, { count: 0, atA: a.length, atB: b.length }]) {
+    if (atA > from || atB > start) gaps.push({ from, to: atA, start, end: atB });
+    from = atA + count;
+    start = atB + count;
   }
   return gaps;
 }
