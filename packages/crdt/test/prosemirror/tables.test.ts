@@ -8,7 +8,7 @@ import { Document, list } from '../../src/document.ts';
 import { BlockIdentities } from '../../src/editors/prosemirror/block-identities.ts';
 import { content, exportContent, importContent } from '../../src/prosemirror.ts';
 import { pruneAll } from '../generated/replicas.ts';
-import { SCHEMAS } from '../generated/table-commands.ts';
+import { lineEnds, SCHEMAS } from '../generated/table-commands.ts';
 import golden from '../golden/tables-0.16.0.json' with { type: 'json' };
 import { changeTree } from './stored-tree.ts';
 import { sync, User } from './user.ts';
@@ -210,6 +210,46 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(sorted(merged(ann, ben))).toBe(sorted(expected));
   });
 
+  describe('text that has outlived its row', () => {
+    it('takes what is typed at its end during an edit of the next cell', async () => {
+      const [ann, ben] = await open(replicas);
+      ann.at(2, 0, tables.deleteRow);
+      ben.at(2, 1, '0').at(2, 2, '.5');
+      sync(ann, ben);
+      ann.at(2, 2, '!');
+      ben.at(2, 1, '1');
+      // Both have stored a paragraph for each text, of which one stays blank.
+      expect(merged(ann, ben).replaceAll('¶', '')).toBe('Item Count Price | Ink 3 12 | - 01 .5!');
+    });
+
+    it('stays behind the text that an undo restores, after an edit of the table', async () => {
+      const [ann, ben] = await open(replicas);
+      ann.at(2, 0, tables.deleteRow);
+      ben.at(2, 2, '0');
+      sync(ann, ben);
+      ben.at(2, 2, '!');
+      sync(ann, ben);
+      ann.undo();
+      expect(merged(ann, ben).replaceAll('¶', '')).toBe('Item Count Price | Ink 3 12 | Pen 5 70!');
+    });
+  });
+
+  it('text that has outlived its paragraph takes what is typed at its end', async () => {
+    const [ann, ben] = await open(replicas, 'a b');
+    ann.at(0, 0, enter, 'x').at(0, 1, enter, 'y');
+    sync(ann, ben);
+    const lines = (user: TableUser) => lineEnds(user.state.doc);
+    // Ann deletes `x` and `b`, the two paragraphs at the border of the cells.
+    for (const end of lines(ann).slice(1, 3).reverse())
+      ann.edit((tr) => tr.delete(end - 2, end + 1));
+    for (const end of lines(ben).slice(1, 3).reverse()) ben.edit((tr) => tr.insertText('1', end));
+    expect(merged(ann, ben)).toBe('a¶1 1¶y');
+
+    ann.edit((tr) => tr.insertText('3', lines(ann)[2]!));
+    ben.edit((tr) => tr.insertText('2', lines(ben)[1]!));
+    expect(merged(ann, ben).replaceAll('¶', '')).toBe('a12 13y');
+  });
+
   it('a vacant cell that two users store has the attributes of both', async () => {
     const [ann, ben] = await open(replicas);
     addColour(ann);
@@ -265,6 +305,40 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     addNib(ben);
     expect(merged(ann, ben)).toBe('Item Colour Count Price | Ink - 3 12 | Nib - - 99 | Pen - 5 7');
   });
+});
+
+it('a merged cell has the widths of the columns that it still spans', async () => {
+  const [ann, ben] = await open([1, 2], 'a b c | d e f');
+  ann.document.change(({ body }) => {
+    for (const row of body.at(0).children) {
+      for (const nth of [0, 1, 2]) row.children.at(nth).attrs.set('colwidth', [100 * (nth + 1)]);
+    }
+  });
+  sync(ann, ben);
+  ann.merge([0, 0], [0, 2]);
+  ben.at(1, 0, tables.deleteColumn);
+  sync(ann, ben);
+  const shown = () => ben.document.value.body[0]!.children[0]!.children[0]!.attrs;
+  expect(shown()).toEqual({ colspan: 2, colwidth: [200, 300] });
+
+  // This stores the table as it is shown.
+  ann.document.change(({ body }) => body.at(0).children.push(givenRow('g h')));
+  sync(ann, ben);
+  expect(shown()).toEqual({ colspan: 2, colwidth: [200, 300] });
+});
+
+it('a deleted table is shown while it has a blank row, and can be deleted again', async () => {
+  const [ann, ben] = await open();
+  const line = (text: string) => ({ type: 'p', text });
+  ann.document.change(({ body }) => body.push(line('below')));
+  sync(ann, ben);
+  const deleteTable = () => ann.edit((tr) => tr.delete(0, tr.doc.firstChild!.nodeSize));
+  deleteTable();
+  ben.at(1, 0, tables.addRowAfter);
+  expect(merged(ann, ben)).toBe('- - -');
+  deleteTable();
+  sync(ann, ben);
+  expect(ben.shown).toBe('p("below")');
 });
 
 describe('a deleted or undone row', () => {

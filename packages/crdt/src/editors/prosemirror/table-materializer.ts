@@ -6,13 +6,18 @@
  * ones that are not shown. It copies no text, so concurrent edits still apply, and it changes nothing
  * that users see.
  *
+ * Text that has outlived its line is moved too, between its new delimiters. An `OPEN` in front of the text
+ * as it lies would directly follow the previous line, and so take in what a colleague is typing at the end
+ * of that line. The deleted characters before the text move with it, because an undo may restore them.
+ *
  * Two users may both do this. Each vacant cell is then stored twice, and readers show the two as one.
  */
 import type { Item } from '../../document/state/contents.ts';
 import type { Entry, Line, Rebuilt } from './block-tree.ts';
-import { type Address, CLOSE } from './sequence.ts';
+import { type Address, CLOSE, isEqual } from './sequence.ts';
 import type { SequenceWriter } from './sequence-writer.ts';
-import { spanOf } from './table-geometry.ts';
+
+const GEOMETRY: readonly string[] = ['rowspan', 'colspan', 'colwidth'];
 
 export class TableMaterializer {
   readonly #writer: SequenceWriter;
@@ -66,16 +71,13 @@ export class TableMaterializer {
   }
 
   #placeLine(line: Line, keepsOpen: boolean): void {
-    if (this.#rebuilt.staying.has(line)) {
+    const stays = this.#rebuilt.staying.has(line);
+    if (stays && (keepsOpen || line.slot !== undefined)) {
       if (keepsOpen || line.close || line.runs.length > 0) this.#after = line.after;
       return;
     }
-    const text = this.#writer.charactersOf(line);
-    const addresses = [keepsOpen ? line.open : undefined, ...text, line.close];
-    this.#after = this.#writer.move(
-      addresses.filter((each) => each !== undefined),
-      this.#after,
-    );
+    const addresses = this.#writer.addressesOf(keepsOpen ? line : { ...line, open: undefined });
+    this.#after = this.#writer.move(addresses, this.#after, stays ? 'with deleted' : undefined);
   }
 
   /** Makes a new record stand for a block. */
@@ -87,17 +89,13 @@ export class TableMaterializer {
     return record;
   }
 
-  /** A cell is shown with the attributes of its copies, and with the spans that follow from its keys. */
+  /** A cell is shown with the attributes of its copies, and the spans and widths that follow from its keys. */
   #storeAttributes({ data }: Entry, record: Item): void {
     const { attrs } = this.#writer.draftOf(record);
     for (const [name, value] of Object.entries(data.attrs)) {
-      if (attrs.get(name) === undefined) attrs.set(name, value);
+      const isOutdated = GEOMETRY.includes(name) && !isEqual(attrs.get(name), value);
+      if (isOutdated || !attrs.has(name)) attrs.set(name, value);
     }
-    for (const name of ['rowspan', 'colspan']) {
-      const span = spanOf(data.attrs[name]);
-      if (spanOf(attrs.get(name)) === span) continue;
-      if (span === 1) attrs.delete(name);
-      else attrs.set(name, span);
-    }
+    for (const name of GEOMETRY) if (!(name in data.attrs)) attrs.delete(name);
   }
 }
