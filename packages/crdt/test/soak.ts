@@ -1,7 +1,8 @@
 /**
  * The long simulation: `npm run soak -- crdt`. Each seed is one run of every type, one generated schema,
- * one editor session and one history of a table. `--scenario schemas`, `editors` or `tables` runs only one
- * of the last three, and `--scenario reducers` compares `assign` with the drafts.
+ * one editor session, one history of a table and one edit that replaces several blocks. `--scenario schemas`,
+ * `editors`, `tables` or `replacements` runs only one of the last four, and `--scenario reducers` compares
+ * `assign` with the drafts.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { subjects } from './classic/subjects.ts';
@@ -13,6 +14,7 @@ import { runTables } from './generated/current-tables.ts';
 import { runEditors } from './generated/editor-session.ts';
 import { runListTwins } from './generated/list-twins.ts';
 import { runTwins, STYLES } from './generated/reducer-twins.ts';
+import { runReplacingEdit } from './generated/replacing-edits.ts';
 import { runOt } from './ot/scenario.ts';
 import { runJournalRooms } from './simulation/journal-rooms.ts';
 import { runRooms } from './simulation/rooms.ts';
@@ -22,7 +24,13 @@ import { undoAlone, undoAmongOthers } from './text/undo-histories.ts';
 /** The number of undo histories per seed, with one user and with several. */
 const HISTORIES = 10;
 
-export const scenarios: readonly string[] = ['schemas', 'editors', 'tables', 'reducers'];
+export const scenarios: readonly string[] = [
+  'schemas',
+  'editors',
+  'tables',
+  'replacements',
+  'reducers',
+];
 
 async function runReducers(seed: number): Promise<Record<string, number>> {
   runAnyStates(seed);
@@ -34,6 +42,7 @@ async function runReducers(seed: number): Promise<Record<string, number>> {
 export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
   if (only === 'reducers') return soak(options, runReducers);
   if (only === 'tables') return soak(options, runTables);
+  if (only === 'replacements') return soak(options, runReplacingEdit);
   if (only !== undefined) return soak(options, only === 'schemas' ? runSchema : runEditors);
 
   const kinds = [
@@ -58,6 +67,7 @@ export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
     covered.editsOfSchemas = (await runSchema(seed)).edits;
     covered.dragsInEditors = (await runEditors(seed)).drag ?? 0;
     covered.mergesOfCells = (await runTables(seed)).mergeRight ?? 0;
+    covered.pastesOverCells = (await runReplacingEdit(seed)).paste ?? 0;
     for (const kind of kinds) {
       const { changes, crashes, partitions, events, forgotten } = await runConvergence(kind, seed);
       for (const [name, count] of Object.entries({

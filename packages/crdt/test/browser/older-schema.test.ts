@@ -48,7 +48,7 @@ describe.skipIf(!hasChromium)('an older schema in Chromium', { timeout: 120_000 
   let pages: Pages;
   afterAll(() => pages?.close());
 
-  it('stores typing, and takes back the keys that would destroy a node', async () => {
+  it('stores typing, and takes back the keys that reach an unknown node', async () => {
     pages = await Pages.open(PROGRAM);
     const page = await pages.visit(await pages.context());
     const lines = page.locator('.ProseMirror p');
@@ -65,11 +65,12 @@ describe.skipIf(!hasChromium)('an older schema in Chromium', { timeout: 120_000 
     await refusals(2);
     expect(await lines.allTextContents()).toEqual(['one', 'two', '', 'end']);
 
-    await lines.nth(1).click();
+    await lines.nth(3).click();
+    await page.keyboard.press('End');
     await page.keyboard.insertText('!');
     await expect
       .poll(() => page.evaluate(() => tab.merged()), { timeout: 60_000 })
-      .toBe('table(cell(one),cell(two!)) image() the end');
+      .toBe('table(cell(one),cell(two)) image() the end!');
     expect(await page.evaluate(() => tab.refused)).toEqual(['image', 'cell']);
     expect(pages.complaints).toEqual([]);
   });

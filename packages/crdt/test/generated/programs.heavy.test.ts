@@ -5,6 +5,7 @@ import { runSchema } from './any-schema.ts';
 import { runTables } from './current-tables.ts';
 import { runEditors } from './editor-session.ts';
 import { runOlderEditor } from './older-editor.ts';
+import { COMMANDS, IMPORTS, runReplacingEdit } from './replacing-edits.ts';
 import { DRAFT_COMMANDS, EDITOR_COMMANDS } from './table-commands.ts';
 
 function reaches(...names: readonly string[]) {
@@ -69,6 +70,16 @@ simulation(
   runTables,
 );
 
+simulation(
+  'typing stays where it was typed beside a clear, a paste, a move or an import',
+  { seeds: 1_000, minSeeds: 120, evidence: reaches(...Object.keys({ ...COMMANDS, ...IMPORTS })) },
+  runReplacingEdit,
+);
+
+it('text that is typed at the end of surviving text stays in its cell', async () => {
+  expect((await runTables(7_104_734)).typeMore).toBe(1);
+});
+
 it.each([
   ['Enter in text that survived a deletion keeps it in its unknown container', 29],
   ['a cut in one half of a split quote keeps the unknown list in it', 113],
@@ -97,6 +108,11 @@ it.each([
   ['a cell that is shown elsewhere does not split the container around it', 707_125_837],
   ['a row that moves to another table keeps its text in one block', 707_124_578],
   ['a mark that ended in a deleted block covers the same text on every replica', 1_024_339_331],
+  ['a draft types in surviving text that follows a deleted table', 10_363_769],
+  ['a line that has lost a delimiter appears once after two users have moved it', 707_125_640],
+  ['a table of which only blank cells remain keeps no paragraphs from joining', 707_125_784],
+  ['a move does not bring a hidden cell next to its table', 900_299],
+  ['a container keeps its identity when the table that split it is stored', 20_000_261],
 ])('%s', async (_, seed) => {
   await expect(runEditors(seed)).resolves.not.toEqual({});
 });

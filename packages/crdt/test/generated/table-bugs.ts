@@ -1,10 +1,11 @@
-/** Planted bugs in the keys of tables, which the generated histories must catch. */
+/** Planted bugs in the keys of tables and the matching of their cells, which the generated histories must catch. */
 import { type Edit, throwsWithPatch } from '@ds/internal/planted';
 import { documentKind } from '../document/document-kind.ts';
 import type { PlantedBug } from '../planted.ts';
 
 const EDITOR = 'packages/crdt/src/editors/prosemirror';
 const HISTORIES = new URL('./current-tables.ts', import.meta.url);
+const REPLACEMENTS = new URL('./replacing-edits.ts', import.meta.url);
 /** Most histories have no conflict of a given kind, so one attempt runs several. */
 const HISTORIES_PER_SEED = 8;
 
@@ -36,15 +37,47 @@ const PATCHES: Readonly<Record<string, Edit>> = {
   },
 };
 
-export const tableBugs: readonly PlantedBug[] = Object.entries(PATCHES).map(([name, patch]) => {
-  const attempt = throwsWithPatch<typeof import('./current-tables.ts')>(
-    HISTORIES,
-    patch,
-    async ({ runTables }, seed) => {
-      for (let nth = 0; nth < HISTORIES_PER_SEED; nth += 1)
-        await runTables(seed * HISTORIES_PER_SEED + nth);
+const MATCHING_PATCHES: Readonly<Record<string, Edit>> = {
+  'a repeated text identifies a block': {
+    file: `${EDITOR}/cell-matching.ts`,
+    find: "key !== '' && same.length === 1 && oldByKey.get(key)?.length === 1",
+    replace: "key !== ''",
+  },
+  'a cell is compared with other cells': {
+    file: `${EDITOR}/token-matching.ts`,
+    find: "keep(leaves, 'identity');",
+    replace: 'for (const block of [...old, ...now]) block.cell = undefined;',
+  },
+  'a renumbered row is known by its number': {
+    file: `${EDITOR}/cell-matching.ts`,
+    find: 'b.count - a.count || b.size - a.size',
+    replace: '0',
+  },
+};
+
+function bugsOf<Module>(
+  module: URL,
+  patches: Readonly<Record<string, Edit>>,
+  run: (module: Module, seed: number) => Promise<unknown>,
+): PlantedBug[] {
+  return Object.entries(patches).map(([name, patch]) => {
+    const attempt = throwsWithPatch<Module>(module, patch, async (patched, seed) => {
+      for (let nth = 0; nth < HISTORIES_PER_SEED; nth += 1) {
+        await run(patched, seed * HISTORIES_PER_SEED + nth);
+      }
       return { events: HISTORIES_PER_SEED };
-    },
-  );
-  return { name, kind: documentKind, judge: async (seed) => (await attempt(seed))?.message };
-});
+    });
+    return { name, kind: documentKind, judge: async (seed) => (await attempt(seed))?.message };
+  });
+}
+
+export const tableBugs: readonly PlantedBug[] = [
+  ...bugsOf<typeof import('./current-tables.ts')>(HISTORIES, PATCHES, ({ runTables }, seed) =>
+    runTables(seed),
+  ),
+  ...bugsOf<typeof import('./replacing-edits.ts')>(
+    REPLACEMENTS,
+    MATCHING_PATCHES,
+    ({ runReplacingEdit }, seed) => runReplacingEdit(seed),
+  ),
+];

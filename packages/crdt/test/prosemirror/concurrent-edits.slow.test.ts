@@ -147,15 +147,15 @@ describe('a schema', () => {
   });
 
   it('that is older preserves the nodes and marks that it does not know', async () => {
-    const line = p(schema.node('mention'), schema.text('ab', [schema.mark('italic')]));
+    const line = p(schema.text('ab', [schema.mark('italic')]));
     const [ann, ben] = await start(
-      [schema.node('aside', null, line)],
+      [line, schema.node('aside', null, p(schema.node('mention')))],
       new User(1),
       new User(2, older),
     );
-    ben.edit((tr) => tr.split(3));
+    ben.edit((tr) => tr.split(2));
     sync(ann, ben);
-    expect(ann.shown).toBe('aside(p(mention, italic("a")), p(italic("b")))');
+    expect(ann.shown).toBe('p(italic("a")) p(italic("b")) aside(p(mention))');
   });
 });
 

@@ -1,5 +1,5 @@
 /** Finds the rows and columns that each cell of a table covers, from the order and spans of the cells. */
-import type { Entry, Grid } from './block-tree.ts';
+import type { BlockData, Entry, Grid } from './block-tree.ts';
 
 /** The indexes that a cell covers, without `bottom` and `right`. */
 export interface Area {
@@ -9,10 +9,15 @@ export interface Area {
   readonly right: number;
 }
 
-export interface Geometry {
+/** A row of parsed blocks, or of an editor's nodes. */
+interface Row {
+  readonly children: readonly { readonly data: Pick<BlockData, 'attrs'> }[];
+}
+
+export interface Geometry<R extends Row = Entry> {
   /** The rows that were measured. The areas count only these. */
-  readonly rows: readonly Entry[];
-  readonly cells: ReadonlyMap<Entry, Area>;
+  readonly rows: readonly R[];
+  readonly cells: ReadonlyMap<R['children'][number], Area>;
   readonly width: number;
   /** Whether the cells cover a rectangle, without a hole or an overlap. */
   readonly isRectangle: boolean;
@@ -28,8 +33,8 @@ export function spanOf(value: unknown): number {
 }
 
 /** Lays out the cells of some rows as HTML does: each takes the next free column of its row. */
-export function measure(rows: readonly Entry[]): Geometry {
-  const cells = new Map<Entry, Area>();
+export function measure<R extends Row>(rows: readonly R[]): Geometry<R> {
+  const cells = new Map<R['children'][number], Area>();
   /** For each column, the first row that no cell covers yet. */
   const free: number[] = [];
   let isRectangle = true;
