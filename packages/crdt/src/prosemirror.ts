@@ -1,15 +1,20 @@
 export type { Path } from './document/state/document-change.ts';
+export { content } from './editors/prosemirror/content.ts';
 export {
-  type Block,
-  type BlockDraft,
-  type BlocksDraft,
-  content,
-} from './editors/prosemirror/content.ts';
-export { exportContent, importContent, type NodeJson } from './editors/prosemirror/json.ts';
+  exportContent,
+  importContent,
+  type NodeJson,
+} from './editors/prosemirror/conversion/json.ts';
 export {
   redo,
   type SharedContentOptions,
   type SharedContentRoom,
   sharedContent,
   undo,
-} from './editors/prosemirror/shared-content.ts';
+} from './editors/prosemirror/plugin/shared-content.ts';
+export type {
+  Block,
+  BlockDraft,
+  BlocksDraft,
+  GivenBlock,
+} from './editors/prosemirror/sequence/blocks.ts';

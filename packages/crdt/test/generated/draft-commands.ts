@@ -3,7 +3,11 @@
  * must then equal the value: a draft changes only the blocks that it names.
  */
 import type { Node } from 'prosemirror-model';
-import type { Block, BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/content.ts';
+import type {
+  Block,
+  BlocksDraft,
+  GivenBlock,
+} from '../../src/editors/prosemirror/sequence/blocks.ts';
 import type { Choices } from './choices.ts';
 import { editorSchema, randomBlocks } from './editor-commands.ts';
 import { isRefused } from './refusals.ts';

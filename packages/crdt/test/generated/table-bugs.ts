@@ -11,22 +11,22 @@ const HISTORIES_PER_SEED = 8;
 
 const PATCHES: Readonly<Record<string, Edit>> = {
   'a table is shown as it is stored, whatever its keys say': {
-    file: `${EDITOR}/table-grid.ts`,
+    file: `${EDITOR}/tables/table-grid.ts`,
     find: 'if (table.grid) continue;',
     replace: 'continue;',
   },
   "a deleted row hides a colleague's text": {
-    file: `${EDITOR}/table-rebuilder.ts`,
+    file: `${EDITOR}/tables/table-rebuilder.ts`,
     find: 'if (needed.size > 0)',
     replace: 'if (false)',
   },
   'cells that overlap lose all blocks but those of the first': {
-    file: `${EDITOR}/table-rebuilder.ts`,
+    file: `${EDITOR}/tables/table-rebuilder.ts`,
     find: 'filled.some((each) => each !== cell)',
     replace: 'false',
   },
   'a moved row or column keeps its old position': {
-    file: `${EDITOR}/table-writer.ts`,
+    file: `${EDITOR}/writing/table-writer.ts`,
     find: 'if (key !== undefined) axis.setPosition(',
     replace: 'if (false) axis.setPosition(',
   },
@@ -39,17 +39,17 @@ const PATCHES: Readonly<Record<string, Edit>> = {
 
 const MATCHING_PATCHES: Readonly<Record<string, Edit>> = {
   'a repeated text identifies a block': {
-    file: `${EDITOR}/cell-matching.ts`,
+    file: `${EDITOR}/conversion/cell-matching.ts`,
     find: "key !== '' && same.length === 1 && oldByKey.get(key)?.length === 1",
     replace: "key !== ''",
   },
   'a cell is compared with other cells': {
-    file: `${EDITOR}/token-matching.ts`,
+    file: `${EDITOR}/conversion/token-matching.ts`,
     find: "keep(leaves, 'identity');",
     replace: 'for (const block of [...old, ...now]) block.cell = undefined;',
   },
   'a renumbered row is known by its number': {
-    file: `${EDITOR}/cell-matching.ts`,
+    file: `${EDITOR}/conversion/cell-matching.ts`,
     find: 'b.count - a.count || b.size - a.size',
     replace: '0',
   },

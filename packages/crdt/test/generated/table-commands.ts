@@ -2,7 +2,11 @@
 import { type Node, Schema } from 'prosemirror-model';
 import { type Command, EditorState, TextSelection, type Transaction } from 'prosemirror-state';
 import * as tables from 'prosemirror-tables';
-import type { Block, BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/content.ts';
+import type {
+  Block,
+  BlocksDraft,
+  GivenBlock,
+} from '../../src/editors/prosemirror/sequence/blocks.ts';
 import type { Choices } from './choices.ts';
 
 const schemaWith = (cellContent: string): Schema =>

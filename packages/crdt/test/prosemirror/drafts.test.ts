@@ -2,7 +2,7 @@
 import type { Node } from 'prosemirror-model';
 import { expect, it } from 'vitest';
 import { anchorAt, positionOf } from '../../src/document.ts';
-import type { BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/content.ts';
+import type { BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/sequence/blocks.ts';
 import { exportContent, importContent } from '../../src/prosemirror.ts';
 import { p, schema, start, sync, User } from './user.ts';
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { anchorAt, Document, mergeUpdates, positionOf } from '../../src/document.ts';
-import { Layout } from '../../src/editors/prosemirror/layout.ts';
-import { LAST } from '../../src/editors/prosemirror/sequence.ts';
-import { SequenceWriter } from '../../src/editors/prosemirror/sequence-writer.ts';
+import { Layout } from '../../src/editors/prosemirror/reading/layout.ts';
+import { LAST } from '../../src/editors/prosemirror/sequence/sequence.ts';
+import { SequenceWriter } from '../../src/editors/prosemirror/writing/sequence-writer.ts';
 import { content } from '../../src/prosemirror.ts';
 import { type Edit, p, schema, User } from './user.ts';
 

@@ -2,7 +2,7 @@
 import { Schema, type SchemaSpec } from 'prosemirror-model';
 import { expect, it } from 'vitest';
 import { Document, list } from '../../src/document.ts';
-import type { BlocksDraft } from '../../src/editors/prosemirror/content.ts';
+import type { BlocksDraft } from '../../src/editors/prosemirror/sequence/blocks.ts';
 import { content, exportContent, importContent } from '../../src/prosemirror.ts';
 
 const nodes = { doc: { content: 'p+' }, p: { content: 'text*' }, text: {} };

@@ -8,7 +8,7 @@ import {
   richText,
   tree,
 } from '../../src/document.ts';
-import type { Block, BlocksDraft } from '../../src/editors/prosemirror/content.ts';
+import type { Block, BlocksDraft } from '../../src/editors/prosemirror/sequence/blocks.ts';
 
 const block = { type: '', attrs: map(lww<unknown>(null)), text: richText({}) };
 const schema: DocumentSchema = { body: tree(block) };

@@ -5,7 +5,7 @@ import * as tables from 'prosemirror-tables';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { State } from '../../src/document/state/state.ts';
 import { Document, list } from '../../src/document.ts';
-import { BlockIdentities } from '../../src/editors/prosemirror/block-identities.ts';
+import { BlockIdentities } from '../../src/editors/prosemirror/sequence/block-identities.ts';
 import { content, exportContent, importContent } from '../../src/prosemirror.ts';
 import { pruneAll } from '../generated/replicas.ts';
 import { lineEnds, SCHEMAS } from '../generated/table-commands.ts';
