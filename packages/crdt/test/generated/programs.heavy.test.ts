@@ -113,6 +113,7 @@ it.each([
   ['a table of which only blank cells remain keeps no paragraphs from joining', 707_125_784],
   ['a move does not bring a hidden cell next to its table', 900_299],
   ['a container keeps its identity when the table that split it is stored', 20_000_261],
+  ['two texts stay apart when a cell that was stored between them joins its table', 30_000_088],
 ])('%s', async (_, seed) => {
   await expect(runEditors(seed)).resolves.not.toEqual({});
 });

@@ -300,7 +300,7 @@ export class BlockStructure {
     const [record] = this.insert(identity, children.indexOf(entry), [{}]).keys();
     const old = this.entryOf(container);
     emptied.set(record as Item, old.record as Item);
-    this.#adopt(old, record as Item, undefined);
+    this.#writer.adopt(old, record as Item);
   }
 
   /** Keeps the container that a move will empty. Returns by how much that shifts the destination. */
@@ -354,7 +354,7 @@ export class BlockStructure {
     const entry = this.entryOf(unrecorded.entry.identity);
     const line = entry.line as Line;
     const after = this.#addressOf(this.#layout.lines.indexOf(line));
-    this.#adopt(entry, this.#reopen(line, after), entry.parent?.record);
+    this.#writer.adopt(entry, this.#reopen(line, after), entry.parent?.record);
   }
 
   /**
@@ -365,15 +365,6 @@ export class BlockStructure {
     const { record } = this.#writer.open(after);
     this.#writer.erase(open ? [...strays, open] : strays);
     return record;
-  }
-
-  /** Makes a new record describe a block, and stand for it from now on. */
-  #adopt({ identity, record: old, data }: Entry, record: Item, parent: Item | undefined): void {
-    const writer = this.#writer;
-    const type = old ? data.type : writer.layout.fields.textType;
-    Object.assign(writer.draftOf(record), { type, attrs: data.attrs });
-    if (parent) writer.setParent(record, parent);
-    writer.layout.identities.replace(identity as Item, record);
   }
 
   /** Calls {@link #separateAll} if a block between or next to the gaps shares a record or is astray. */
@@ -409,7 +400,7 @@ export class BlockStructure {
       if (needsNewRecord(entry)) {
         const after = (line && lines[lines.indexOf(line) - 1]?.after) ?? start;
         const own = line ? this.#reopen(line, after) : writer.createRecord();
-        this.#adopt(entry, own, parent);
+        this.#writer.adopt(entry, own, parent);
         renewed.set(entry, own);
       } else if (record && (astray.has(entry) || renewed.has(entry.parent))) {
         writer.setParent(record, parent);

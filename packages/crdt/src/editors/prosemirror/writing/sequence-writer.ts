@@ -16,7 +16,7 @@ import type { Container, Gap, Item } from '../../../document/state/contents.ts';
 import type { State } from '../../../document/state/state.ts';
 import type { Plain } from '../../../encoding/plain.ts';
 import type { Layout } from '../reading/layout.ts';
-import type { Line } from '../sequence/block-tree.ts';
+import type { Entry, Line } from '../sequence/block-tree.ts';
 import type { BlockDraft } from '../sequence/blocks.ts';
 import {
   type Address,
@@ -112,6 +112,15 @@ export class SequenceWriter {
 
   draftOf(record: Item): BlockDraft {
     return this.recordField.draft(this.transaction, record) as BlockDraft;
+  }
+
+  /** Makes a new record describe a block, and stand for it from now on. */
+  adopt({ identity, data }: Entry, record: Item, parent?: Item): Item {
+    const type = data.type || this.layout.fields.textType;
+    Object.assign(this.draftOf(record), { type, attrs: data.attrs });
+    if (parent) this.setParent(record, parent);
+    this.layout.identities.replace(identity as Item, record);
+    return record;
   }
 
   setParent(record: Item, parent: Item | undefined): void {

@@ -13,7 +13,7 @@
  * Two users may both do this. Each vacant cell is then stored twice, and readers show the two as one.
  */
 import type { Item } from '../../../document/state/contents.ts';
-import type { Entry, Line, Rebuilt } from '../sequence/block-tree.ts';
+import { ancestryOf, type Entry, type Line, type Rebuilt } from '../sequence/block-tree.ts';
 import { type Address, CLOSE, isEqual } from '../sequence/sequence.ts';
 import type { SequenceWriter } from './sequence-writer.ts';
 
@@ -39,8 +39,16 @@ export class TableMaterializer {
       const record = this.#storeBlock(row, table.record as Item);
       for (const cell of row.children) this.#storeAttributes(cell, this.#storeTree(cell, record));
     }
+    if (this.#rebuilt.isDisplaced) this.#closeOtherLines(table);
     this.#writer.erase(this.#erased);
     for (const record of this.#rebuilt.hiddenRecords) this.#writer.removeRecord(record);
+  }
+
+  /** A line may have ended only at one that has now left. It must not run into the text after that. */
+  #closeOtherLines(table: Entry): void {
+    for (const { close, after, entry } of this.#writer.layout.lines) {
+      if (!close && !ancestryOf(entry).includes(table)) this.#writer.insert(after, CLOSE);
+    }
   }
 
   #storeTree(block: Entry, parent: Item): Item {
@@ -60,9 +68,9 @@ export class TableMaterializer {
     if (isLeaf && !(isOpened && block.record)) {
       const made = writer.open(this.#after);
       this.#after = made.open;
-      record = this.#describe(block, made.record);
+      record = writer.adopt(block, made.record);
       if (line?.open) this.#erased.push(line.open);
-    } else if (block.record === undefined) record = this.#describe(block, writer.createRecord());
+    } else if (block.record === undefined) record = writer.adopt(block, writer.createRecord());
 
     if (line) this.#placeLine(line, record === block.record);
     if (isLeaf && !line?.close) this.#after = writer.insert(this.#after, CLOSE);
@@ -78,15 +86,6 @@ export class TableMaterializer {
     }
     const addresses = this.#writer.addressesOf(keepsOpen ? line : { ...line, open: undefined });
     this.#after = this.#writer.move(addresses, this.#after, stays ? 'with deleted' : undefined);
-  }
-
-  /** Makes a new record stand for a block. */
-  #describe({ identity, data }: Entry, record: Item): Item {
-    const { layout } = this.#writer;
-    const type = data.type || layout.fields.textType;
-    Object.assign(this.#writer.draftOf(record), { type, attrs: data.attrs });
-    layout.identities.replace(identity as Item, record);
-    return record;
   }
 
   /** A cell is shown with the attributes of its copies, and the spans and widths that follow from its keys. */
