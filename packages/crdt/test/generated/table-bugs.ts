@@ -40,8 +40,8 @@ const PATCHES: Readonly<Record<string, Edit>> = {
 const MATCHING_PATCHES: Readonly<Record<string, Edit>> = {
   'a repeated text identifies a block': {
     file: `${EDITOR}/conversion/cell-matching.ts`,
-    find: "key !== '' && same.length === 1 && oldByKey.get(key)?.length === 1",
-    replace: "key !== ''",
+    find: 'one: isEqual && after.length === 1',
+    replace: 'one: true',
   },
   'a cell is compared with other cells': {
     file: `${EDITOR}/conversion/token-matching.ts`,

@@ -100,21 +100,27 @@ export function matchCells(
   return { cells: Array.from(twins, ([a, b]) => [a.block, b.block]), leaves };
 }
 
-/** Pairs the old and the new element that alone have a key. The key '' identifies nothing. */
-export function uniquePairs<T>(
+/**
+ * Pairs the old and the new elements that have one key, in order. The key '' pairs nothing.
+ * @param counts how many of them there must be on each side: one, equally many, or any number
+ */
+export function pairsByKey<T>(
   old: Iterable<T>,
   now: Iterable<T>,
+  counts: 'one' | 'equal' | 'any',
   keyOf: (element: T) => unknown,
 ): Pair<T>[] {
   const oldByKey = Map.groupBy(old, keyOf);
-  return [...Map.groupBy(now, keyOf)].flatMap(([key, same]) => {
-    const isUnique = key !== '' && same.length === 1 && oldByKey.get(key)?.length === 1;
-    return isUnique ? pairOf(oldByKey.get(key)?.[0], same[0]) : [];
+  return [...Map.groupBy(now, keyOf)].flatMap(([key, after]) => {
+    const before = oldByKey.get(key) ?? [];
+    const isEqual = before.length === after.length;
+    const fits = { one: isEqual && after.length === 1, equal: isEqual, any: true }[counts];
+    return fits && key !== '' ? after.flatMap((each, nth) => pairOf(before[nth], each)) : [];
   });
 }
 
 /** Returns one pair, or none if a side is missing. */
-export function pairOf<T>(old: T | undefined, now: T | undefined): Pair<T>[] {
+function pairOf<T>(old: T | undefined, now: T | undefined): Pair<T>[] {
   return old && now ? [[old, now]] : [];
 }
 
@@ -122,7 +128,7 @@ export function pairOf<T>(old: T | undefined, now: T | undefined): Pair<T>[] {
 function uniqueRows(old: readonly Cell[], now: readonly Cell[]): Pair<Cell>[] {
   const firstOfEach = (cells: readonly Cell[]): Cell[] =>
     cells.filter(({ row }, nth) => row !== cells[nth - 1]?.row);
-  return uniquePairs(firstOfEach(old), firstOfEach(now), ({ block: { parent } }) => {
+  return pairsByKey(firstOfEach(old), firstOfEach(now), 'one', ({ block: { parent } }) => {
     return (
       parent?.node.textContent && parent.node.children.map((cell) => cell.textContent).join('\n')
     );

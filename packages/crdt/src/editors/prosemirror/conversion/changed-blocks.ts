@@ -54,6 +54,8 @@ export interface ChangedBlocks {
   /** The blocks of each document that the change spans. Their unchanged ancestors are not listed. */
   readonly old: FlatBlock[];
   readonly now: FlatBlock[];
+  /** The innermost container around them all, if that is not the top node. */
+  readonly around: FlatBlock | undefined;
   /** The last stored line before them, after which new blocks are inserted. */
   readonly previous: Line | undefined;
 }
@@ -73,7 +75,7 @@ export function changedBlocks(
   // A top node with inline content is itself the only leaf.
   if (doc.inlineContent) {
     const old = flatten([root.node], [root], -1);
-    return { old, now: flatten([doc], undefined, -1), previous: undefined };
+    return { old, now: flatten([doc], undefined, -1), around: undefined, previous: undefined };
   }
 
   let shown = root;
@@ -102,6 +104,7 @@ export function changedBlocks(
       return {
         old: flatten(middle(shown.node.children), oldChildren, position, oldParent),
         now: flatten(newChildren, undefined, position, parent),
+        around: oldParent,
         previous,
       };
     }

@@ -27,6 +27,7 @@ import { type Address, BLOCK_MARKS, CLOSE, isEqual, OPEN } from '../sequence/seq
 import type { SequenceWriter } from '../writing/sequence-writer.ts';
 import { TableWriter } from '../writing/table-writer.ts';
 import {
+  type ChangedBlocks,
   changedBlocks,
   type FlatBlock,
   type Retained,
@@ -191,7 +192,7 @@ class BlockWriter {
     if (unknown) throw new UnknownNodeError(unknown);
 
     const { old, now, previous: lineBefore } = changed;
-    if (this.#prepareTables(old, now)) return 'outdated';
+    if (this.#prepareTables(changed)) return 'outdated';
     match(old, now, retained);
 
     if (!shown.node.sameMarkup(doc)) {
@@ -233,13 +234,12 @@ class BlockWriter {
   }
 
   /** Begins the edit of the tables in and around the change. Returns whether that took a parse. */
-  #prepareTables(old: readonly FlatBlock[], now: readonly FlatBlock[]): boolean {
-    const around = (old[0]?.parent ?? now[0]?.parent?.twin)?.shown?.entry;
-    const entries = [around, ...old.map(({ shown }) => shown?.entry)];
+  #prepareTables({ old, around }: ChangedBlocks): boolean {
+    const entries = [around, ...old].map((block) => block?.shown?.entry);
     const blocks = new Set(entries.flatMap((entry) => (entry ? ancestryOf(entry) : [])));
 
     const isPadded = (table: Entry): boolean => {
-      let block = old.find(({ shown }) => shown?.entry === table) ?? old[0] ?? now[0]?.parent?.twin;
+      let block = old.find(({ shown }) => shown?.entry === table) ?? around;
       while (block && block.shown?.entry !== table) block = block.parent;
       const cells = block?.shown?.children.flatMap((row) => row.children) ?? [];
       return cells.some(({ entry }) => entry === undefined);

@@ -19,14 +19,7 @@
  */
 
 import { OPEN } from '../sequence/sequence.ts';
-import {
-  type CellMatch,
-  isCell,
-  matchCells,
-  type Pair,
-  pairOf,
-  uniquePairs,
-} from './cell-matching.ts';
+import { type CellMatch, isCell, matchCells, type Pair, pairsByKey } from './cell-matching.ts';
 import { type FlatBlock, mapped, type Retained, type Token } from './changed-blocks.ts';
 
 type KeyOf = (leaf: FlatBlock) => unknown;
@@ -42,8 +35,8 @@ export function match(
 
   matchByPosition(oldTokens, newTokens, retained);
   const cells = matchReplacedLeaves(old, now, retained);
-  const stays = ({ block }: Token): boolean => !block.isMoved;
-  eachGap(oldTokens.filter(stays), newTokens.filter(stays), matchEnds);
+  const newGaps = tokensByGap(newTokens);
+  for (const [gap, tokens] of tokensByGap(oldTokens)) matchEnds(tokens, newGaps.get(gap) ?? []);
 
   for (const block of now) followText(block);
   // A leaf is the twin of the one whose `OPEN` it has.
@@ -117,25 +110,15 @@ function isAlike(a: Token, b: Token): boolean {
   );
 }
 
-/** Calls `visit` with the unmatched tokens between each two matches. */
-function eachGap(
-  oldTokens: readonly Token[],
-  newTokens: readonly Token[],
-  visit: (old: readonly Token[], now: readonly Token[]) => void,
-): void {
-  let oldIndex = 0;
-  let newIndex = 0;
-  while (oldIndex <= oldTokens.length && newIndex <= newTokens.length) {
-    const oldStart = oldIndex;
-    const newStart = newIndex;
-    while (oldIndex < oldTokens.length && !oldTokens[oldIndex]?.twin) oldIndex += 1;
-    while (newIndex < newTokens.length && !newTokens[newIndex]?.twin) newIndex += 1;
-    if (oldIndex > oldStart && newIndex > newStart) {
-      visit(oldTokens.slice(oldStart, oldIndex), newTokens.slice(newStart, newIndex));
-    }
-    oldIndex += 1;
-    newIndex += 1;
-  }
+/** Returns the unmatched tokens by their gap: the number of matched tokens that stay before them. */
+function tokensByGap(tokens: readonly Token[]): Map<unknown, Token[]> {
+  let gap = 0;
+  const gaps = Map.groupBy(tokens, ({ twin, block }) => {
+    if (twin && !block.isMoved) gap += 1;
+    return twin ? undefined : gap;
+  });
+  gaps.delete(undefined);
+  return gaps;
 }
 
 /** Pairs the leaves of which the steps have kept nothing. Returns the cells that the change has kept. */
@@ -148,11 +131,11 @@ function matchReplacedLeaves(
   let newGaps = gapsOf(now);
   if (oldGaps.size === 0 || newGaps.size === 0) return [];
 
-  const unique = (keyOf: KeyOf): Pair<FlatBlock>[] =>
-    uniquePairs(oldGaps.keys(), newGaps.keys(), keyOf);
-  const keep = (pairs: Pair<FlatBlock>[], evidence: 'identity' | 'order'): void => {
+  const pairs = (counts: 'one' | 'equal' | 'any', keyOf: KeyOf): Pair<FlatBlock>[] =>
+    pairsByKey(oldGaps.keys(), newGaps.keys(), counts, keyOf);
+  const keep = (found: Pair<FlatBlock>[], evidence: 'identity' | 'order'): void => {
     let lastStaying = -1;
-    for (const [a, b] of pairs.sort((x, y) => x[1].position - y[1].position)) {
+    for (const [a, b] of found.sort((x, y) => x[1].position - y[1].position)) {
       const stays = oldGaps.get(a) === newGaps.get(b) && a.position > lastStaying;
       const mayMove = evidence === 'identity' || a.node === b.node || a.cell !== undefined;
       if (stays) lastStaying = a.position;
@@ -163,37 +146,25 @@ function matchReplacedLeaves(
   };
 
   // A command that gives a leaf another type reuses only its content.
-  const reused = unique(({ node }) => (node.childCount > 0 ? node.content : node));
+  const reused = pairs('one', ({ node }) => (node.childCount > 0 ? node.content : node));
   keep(reused, 'identity');
-  const texts = unique((leaf) => leaf.text && typedTextOf(leaf));
+  const texts = pairs('one', (leaf) => leaf.text && typedTextOf(leaf));
   const { cells, leaves } = matchCells(old, now, retained, texts);
   keep(leaves, 'identity');
 
   const gapOf: KeyOf = (leaf) => `${leaf.cell} ${oldGaps.get(leaf) ?? newGaps.get(leaf)}`;
-  const corrected = unique((leaf) => leaf.text && `${gapOf(leaf)} ${outerWordsOf(leaf.text)}`);
+  const corrected = pairs(
+    'one',
+    (leaf) => leaf.text && `${gapOf(leaf)} ${outerWordsOf(leaf.text)}`,
+  );
   keep(corrected, 'order');
-  keep(pairsInOrder(oldGaps.keys(), newGaps.keys(), gapOf, 'if as many'), 'order');
+  keep(pairs('equal', gapOf), 'order');
   const textInCell: KeyOf = (leaf) => `${leaf.cell} ${typedTextOf(leaf)}`;
-  keep(pairsInOrder(oldGaps.keys(), newGaps.keys(), textInCell, 'always'), 'order');
+  keep(pairs('any', textInCell), 'order');
   return cells;
 }
 
-/** Pairs the first old leaf with a key with the first new one, and so on. */
-function pairsInOrder(
-  old: Iterable<FlatBlock>,
-  now: Iterable<FlatBlock>,
-  keyOf: KeyOf,
-  when: 'always' | 'if as many',
-): Pair<FlatBlock>[] {
-  const oldByKey = Map.groupBy(old, keyOf);
-  return [...Map.groupBy(now, keyOf)].flatMap(([key, leaves]) => {
-    const same = oldByKey.get(key) ?? [];
-    if (when === 'if as many' && same.length !== leaves.length) return [];
-    return leaves.flatMap((leaf, nth) => pairOf(same[nth], leaf));
-  });
-}
-
-/** Returns the unmatched leaves, each with its gap: the number of matched tokens that stay before it. */
+/** Returns the unmatched leaves, each with its gap. */
 function gapsOf(blocks: readonly FlatBlock[]): Map<FlatBlock, number> {
   const gaps = new Map<FlatBlock, number>();
   let gap = 0;

@@ -22,14 +22,13 @@ export class UnknownNodeError extends Error {
 /** Returns the type of an unknown node that a change spans or lies within, if any. */
 export function unknownTypeIn(
   schema: Schema,
-  { old, now, previous }: ChangedBlocks,
+  { old, around, previous }: ChangedBlocks,
 ): string | undefined {
   // A block that is inserted after `previous` lands in the innermost container that goes on after it.
   let last = previous?.entry;
   while (last?.parent && last.parent.children.at(-1) === last) last = last.parent;
-  const around = (old[0]?.parent ?? now[0]?.parent?.twin)?.shown?.entry;
 
-  const entries = [last?.parent, around, ...old.map(({ shown }) => shown?.entry)];
+  const entries = [last?.parent, ...[around, ...old].map((block) => block?.shown?.entry)];
   return entries.map((entry) => entry && unknownTypeOf(schema, entry)).find(Boolean);
 }
 
