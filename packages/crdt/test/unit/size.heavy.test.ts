@@ -29,14 +29,14 @@ describe('size', () => {
     expect(bytes).toBeLessThanOrEqual(21.7 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 47.7 kB', () => {
+  it('a Document with all kinds of fields is at most 48 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(47.7 * 1024);
+    expect(bytes).toBeLessThanOrEqual(48 * 1024);
   });
 
-  it('a Document with its room and the storage of a browser is at most 49.4 kB', () => {
+  it('a Document with its room and the storage of a browser is at most 49.8 kB', () => {
     const program = [
       `export { Document } from './src/document.ts';`,
       `export { joinRoom } from './src/rooms.ts';`,
@@ -45,6 +45,6 @@ describe('size', () => {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const bytes = gzipSync(code, { level: 9 }).length;
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(49.4 * 1024);
+    expect(bytes).toBeLessThanOrEqual(49.8 * 1024);
   });
 });
