@@ -126,6 +126,11 @@ export class ExportParser {
   }
 
   #item(text: string, line: number): Item {
+    if (text.startsWith('[')) {
+      throw new TypeError(
+        'found a JSON array, but import reads one record on each line; put each element on a line of its own, without the commas and brackets',
+      );
+    }
     const fields = parseJson(text);
     if (!isPlainObject(fields)) throw new TypeError('a line must have one JSON object');
     if (fields.export === 'begin') this.#isInFullExport = true;

@@ -42,6 +42,11 @@ it('reports each error with a clear message', () => {
   expect(() => run(['read', 'nowhere'])).toThrow('there is no store in nowhere');
   expect(() => run(['import', 'a'], '{}')).toThrow('import requires an empty journal');
   expect(() => run(['import', 'c'], '{}')).toThrow('line 1: a line must have');
+  for (const array of [JSON.stringify(LINES), JSON.stringify(LINES, null, 2)]) {
+    expect(() => run(['import', 'c'], array)).toThrow(
+      'line 1: found a JSON array, but import reads one record on each line',
+    );
+  }
   const many = Array.from({ length: 1_001 }, () => JSON.stringify(LINES[0]));
   expect(() => run(['import', 'e'], [...many, '{}'].join('\n'))).toThrow(
     'line 1002: a line must have',
