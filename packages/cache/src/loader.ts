@@ -39,7 +39,7 @@ export interface CacheFetchOptions extends FetchOptions {
   readonly waitUntil?: WaitUntil | undefined;
 }
 
-/** The second argument of a loader. */
+/** The second argument of a loader. It also serves as the `{ signal }` of any call of these packages. */
 export interface LoadContext<V> {
   /** Aborts when the last caller cancels or the load times out. */
   readonly signal: AbortSignal;

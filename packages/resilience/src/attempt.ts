@@ -14,6 +14,7 @@
 
 import type { Clock, Timer } from '@ds/clock';
 import {
+  CONTEXT,
   described,
   eitherSignal,
   integer,
@@ -84,7 +85,7 @@ export function attemptOnce<T>(
     };
     const succeed = (value: T): void => {
       settle();
-      if (callerSignal && Object(value) === value) own.follow(callerSignal, value as object);
+      if (callerSignal && Object(value) === value) own.followSignal(callerSignal, value as object);
       resolve(value);
     };
     try {
@@ -105,6 +106,7 @@ export function timeoutError(timeoutMs: number): DOMException {
 const LINKS = /* @__PURE__ */ new WeakMap<object, AbortSignal>();
 
 class OwnSignal implements Attempt {
+  readonly [CONTEXT] = this;
   readonly attempt: number;
   #controller: AbortController | undefined;
   #followed: AbortSignal | undefined;
@@ -124,7 +126,7 @@ class OwnSignal implements Attempt {
   }
 
   /** Keeps forwarding an abort of `signal` after the attempt has produced `result`. */
-  follow(signal: AbortSignal, result: object): void {
+  followSignal(signal: AbortSignal, result: object): void {
     if (this.#ended) return;
     this.#followed = signal;
     const controller = this.#controller;

@@ -9,6 +9,7 @@ import {
   type Fields,
   flag,
   integer,
+  isContextField,
   narrowing,
   signal,
 } from '@ds/internal';
@@ -43,6 +44,7 @@ export function checkCallOptions(method: string, options: unknown): CallOptions 
   const fields = isPut ? PUT_FIELDS : FIELDS;
   for (const [name, value] of Object.entries(options)) {
     if (Object.hasOwn(fields, name) || isAlreadyMet(name, value)) continue;
+    if (isContextField(options, name, fields)) continue;
     const remedy = CONDITIONS.includes(name)
       ? 'read the key with tx.get instead: the transaction commits only if it is unchanged'
       : 'remove it';

@@ -1,5 +1,5 @@
 /** The output and data changes that one handler call requests, collected for its commit. */
-import { argument, callable, object } from '@ds/internal';
+import { argument, asContext, callable, object } from '@ds/internal';
 import type { NewRecord, StreamWrite } from '@ds/journal';
 
 /** Lets a handler add effects that commit atomically with the batch's offset. */
@@ -39,7 +39,7 @@ export class Effects<Tx> {
       signal.throwIfAborted();
       throw new TypeError(`${method} was called after the handler returned; await the work first`);
     };
-    this.context = {
+    this.context = asContext<ConsumeContext<Tx>>({
       signal,
       publish: (target, items) => {
         assertActive('publish');
@@ -62,7 +62,7 @@ export class Effects<Tx> {
         }
         this.#changes.push(change);
       },
-    };
+    });
   }
 
   /** Makes later calls of the context throw. */

@@ -9,7 +9,7 @@
  * While the store is unavailable, the process loads *alone*: without a claim, and only for itself.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { checkOptions, InFlightMap, offAbort, onAbort } from '@ds/internal';
+import { asContext, checkOptions, InFlightMap, offAbort, onAbort } from '@ds/internal';
 import { instant, Lease } from '../lease.ts';
 import { KEEP_FIELDS, type LoadContext, type Loader } from '../loader.ts';
 import { LoaderSlices } from '../loader-slices.ts';
@@ -233,7 +233,7 @@ export class SharedLoads<V> {
     const value = await this.#slices.run(() => {
       // The last caller may have cancelled while the store was answering.
       context.signal.throwIfAborted();
-      return load(key, { ...context, keep });
+      return load(key, asContext({ ...context, keep }));
     });
     // An aborted loader may return partial data.
     context.signal.throwIfAborted();

@@ -1,6 +1,14 @@
 /** Opens a two-tier cache whose shared tier is the cluster's leader. */
 import { TieredCache, type TieredCacheOptions } from '@ds/cache/redis';
-import { argument, isPlainObject, positive, signal, validator } from '@ds/internal';
+import {
+  argument,
+  CONTEXT,
+  isPlainObject,
+  positive,
+  signal,
+  validator,
+  withoutContextFields,
+} from '@ds/internal';
 import type { ClusterHandle, WaitOptions } from '../interfaces/cluster.ts';
 import { NAME } from '../interfaces/validators.ts';
 import { LeaderTier } from './cache-client.ts';
@@ -17,7 +25,10 @@ export interface SharedCacheOptions<V>
   readonly timeoutMs?: number | undefined;
 }
 
-const OPTIONS = validator<object>('an object of options', isPlainObject);
+const OPTIONS = validator<object>(
+  'an object of options',
+  (value) => isPlainObject(value) || CONTEXT in Object(value),
+);
 const MAX_ENTRIES = 10_000;
 
 /**
@@ -39,7 +50,8 @@ export async function openCache<V = unknown>(
   const context = contextOf('openCache', cluster);
   argument('openCache: the name', name, NAME);
   argument('openCache: the options', options, OPTIONS);
-  const { timeoutMs = 2_000, signal: given, ...local } = options;
+  const { timeoutMs = 2_000, signal: given, ...rest } = options;
+  const local = withoutContextFields(rest, options);
   argument('openCache: timeoutMs', timeoutMs, positive);
   if (given !== undefined) argument('openCache: signal', given, signal);
   const { clock, random } = context;

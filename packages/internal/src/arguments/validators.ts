@@ -1,5 +1,6 @@
 /** Validators for common argument types. They are marked pure, so bundlers drop the unused ones. */
 import type { Validator } from './check.ts';
+import { isContextField } from './contexts.ts';
 
 export function validator<T>(
   words: string,
@@ -87,13 +88,14 @@ export const syncFunction: Validator<(...args: never[]) => unknown> = /* @__PURE
 );
 
 /** Checked structurally, so that signals of other realms and of polyfills are accepted. */
-export const signal: Validator<AbortSignal> = /* @__PURE__ */ validator(
-  'an AbortSignal',
-  (value) => {
+export const signal: Validator<AbortSignal> = {
+  words: 'an AbortSignal',
+  accepts(value) {
     const like = value as Partial<AbortSignal> | null;
     return typeof like?.aborted === 'boolean' && typeof like.addEventListener === 'function';
   },
-);
+  isContextField,
+};
 
 /** A finite number greater than 0. */
 export const positive: Validator<number> = /* @__PURE__ */ validator(

@@ -9,6 +9,7 @@ import {
   invokeSafely,
   isPlainObject,
   signal as signalKind,
+  withoutContextFields,
 } from '@ds/internal';
 import type { CallContext, Calls } from './cross-thread-calls.ts';
 
@@ -25,7 +26,8 @@ export function splitOptions(who: string, options: unknown = {}): [unknown, Call
     if (Object.keys(Object(options)).length === 0) checkOptions(who, options as object, {});
     return [options, {}];
   }
-  const { signal, onProgress, ...sent } = options as CallContext;
+  const { signal, onProgress, ...rest } = options as CallContext;
+  const sent = withoutContextFields(rest, options as object);
   if (signal !== undefined) argument(`${who}: signal`, signal, signalKind);
   if (onProgress === undefined) return [sent, { signal }];
   argument(`${who}: onProgress`, onProgress, callable);

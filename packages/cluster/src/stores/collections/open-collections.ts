@@ -12,6 +12,7 @@ import {
   isPlainObject,
   object,
   oneOf,
+  signal,
   validator,
 } from '@ds/internal';
 import type { ClusterHandle } from '../../interfaces/cluster.ts';
@@ -54,7 +55,7 @@ const OPTIONS: Fields<OpenCollectionsOptions> = {
   engine: anything,
   changes: anything,
   buildIndexes: anything,
-  signal: anything,
+  signal,
   timeoutMs: anything,
 };
 
