@@ -21,7 +21,7 @@ import { recoveringClock } from '@ds/clock/internal';
 import {
   argument,
   backoffMs,
-  bindUntraced,
+  bindDetached,
   CLOCK,
   callable,
   checkOptions,
@@ -72,8 +72,8 @@ export interface WriteBehindOptions<K, V> {
   readonly cache: Cache<K, V>;
   /**
    * Writes a batch to the database, with at most one change per key. Calls never overlap. If it
-   * rejects, all its changes are retried, so it must be idempotent. It runs in the async context of
-   * `openWriteBehind`, so pass what it needs of a request in the key or the value.
+   * rejects, all its changes are retried, so it must be idempotent. It runs in an empty async
+   * context, so pass what it needs of a request in the key or the value.
    */
   readonly write: (changes: readonly Change<K, V>[], signal: AbortSignal) => Promise<unknown>;
   /**
@@ -174,7 +174,7 @@ class WriteBehindQueue<K, V> {
   readonly #log: ChangeLog<K, V>;
   readonly #aborted = new AbortController();
   /** The loop has the async context of the `set` that started it, but a batch has the changes of all. */
-  readonly #write = bindUntraced((changes: readonly Queued<K, V>[]) => this.#writeBatch(changes));
+  readonly #write = bindDetached((changes: readonly Queued<K, V>[]) => this.#writeBatch(changes));
   #lastId = 0;
   /** Chains the changes whose log record is being written, so that they are enqueued in order. */
   #entering: Promise<unknown> = Promise.resolve();

@@ -12,6 +12,7 @@ import {
   object,
   type RequiredValidator,
   required,
+  runDetached,
   sharedByCopies,
   show,
   unknownKey,
@@ -206,7 +207,7 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
     if (lifetime.isFollowing) throw busy(this.name);
     lifetime.isFollowing = true;
     try {
-      await follow();
+      await runDetached(follow);
     } finally {
       lifetime.isFollowing = false;
     }

@@ -4,7 +4,7 @@
  * Send path: `Channel.send` -> ChannelTable (validation, size limit) -> Session (batching,
  * encryption) -> NatsSocket. On the receive path, Peering routes each packet to its session.
  */
-import { orAborted } from '@ds/internal';
+import { orAborted, runDetached } from '@ds/internal';
 import { Loopback } from '@ds/internal/frames';
 import { ChannelTable, type NodeId, type Transport, type TransportStatus } from '@ds/transport';
 import type { DropReason, NatsTransportError } from './errors.ts';
@@ -52,7 +52,11 @@ export interface NatsTransport extends Transport, AsyncDisposable {
  * transport.channel('chat', String).onMessage((from, text) => console.log(from, text));
  * ```
  */
-export async function openNatsTransport(given: NatsTransportOptions): Promise<NatsTransport> {
+export function openNatsTransport(options: NatsTransportOptions): Promise<NatsTransport> {
+  return runDetached(() => open(options));
+}
+
+async function open(given: NatsTransportOptions): Promise<NatsTransport> {
   const options = resolveOptions(given);
   given.signal?.throwIfAborted();
   const { self, clock, maxMessageBytes, maxQueuedBytes, onHandlerError } = options;

@@ -11,7 +11,7 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
-  bindUntraced,
+  bindDetached,
   CLOCK,
   callable,
   checkOptions,
@@ -178,7 +178,7 @@ class Inbox {
   readonly #clock: Clock;
   readonly #latencyMs: number;
   /** A burst's timer inherits the async context of its first sender, and delivers the messages of all. */
-  readonly #onTimer = bindUntraced((burst: Burst) => this.#deliverUpTo(burst));
+  readonly #onTimer = bindDetached((burst: Burst) => this.#deliverUpTo(burst));
   /** The ends of the list of undelivered bursts. */
   #oldest: Burst | undefined;
   #newest: Burst | undefined;

@@ -10,7 +10,7 @@
  * time, and afterwards half. They could not keep up with a burst, so they wait for its end.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { runUntraced } from '@ds/internal';
+import { runDetached } from '@ds/internal';
 import type { QueueLog } from './log.ts';
 import { readChanges } from './records.ts';
 
@@ -58,7 +58,7 @@ export class OutboxUpkeep {
   added(size: number): void {
     this.#hasAdded = true;
     this.#size += size;
-    this.task ??= runUntraced(() => this.#run());
+    this.task ??= runDetached(() => this.#run());
   }
 
   async #run(): Promise<void> {

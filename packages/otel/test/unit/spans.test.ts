@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { ManualClock } from '@ds/clock/memory';
-import { runPolling, runUntraced, type TraceContext } from '@ds/internal';
+import { runDetached, runPolling, type TraceContext } from '@ds/internal';
 import {
   context,
   createTraceState,
@@ -159,7 +159,7 @@ it.each([
 it('shared work leaves the trace of its caller, and is not recorded', async () => {
   const sdk = startSdk();
   startTelemetry();
-  expect(await sdk.inSpan(() => runUntraced(() => trace.getActiveSpan()))).toBeUndefined();
+  expect(await sdk.inSpan(() => runDetached(() => trace.getActiveSpan()))).toBeUndefined();
   expect([sdk.spans().length, (await sdk.collect()).size]).toEqual([1, 0]);
 });
 

@@ -18,7 +18,7 @@ import {
   integer,
   orAborted,
   required,
-  runUntraced,
+  runDetached,
 } from '@ds/internal';
 import { RaftError } from '../errors.ts';
 import { clock as clockKind, WAIT } from '../validators.ts';
@@ -146,7 +146,7 @@ class RenewingLease implements Lease {
     this.#execute = execute;
     this.#time = time;
     // Renewals outlive the call that was granted the lease.
-    void runUntraced(() => this.#keepAlive());
+    void runDetached(() => this.#keepAlive());
   }
 
   get lost(): AbortSignal {

@@ -1,5 +1,5 @@
 /** Client transport for Node: the browser's, with the sockets and the codec of a node. */
-import { argument } from '@ds/internal';
+import { argument, runDetached } from '@ds/internal';
 import { nodeCodec } from '@ds/internal/node-codec';
 import { WebSocket } from 'ws';
 import { pemOf } from '../authentication/tls-options.ts';
@@ -48,10 +48,11 @@ export function openClientTransport(options: ClientTransportOptions): ClientTran
   };
   // Node has a global WebSocket only from version 22.
   const given = { ...others, carriers, WebSocket: WebSocket as unknown as WebSocketConstructor };
-  return openClient({
+  const resolved = {
     ...resolveBrowserOptions(given),
     codec: nodeCodec,
     dial,
     sendRequest: nodeRequests(tls),
-  });
+  };
+  return runDetached(() => openClient(resolved));
 }

@@ -5,6 +5,7 @@
  * Send path: `Channel.send` -> ChannelTable (validation, size limit) -> Peering (routing) -> Link
  * -> FrameWriter -> FrameSocket. The receive path is the reverse, with FrameReader.
  */
+import { runDetached } from '@ds/internal';
 import {
   type Channel,
   checkNodeId,
@@ -85,7 +86,7 @@ export interface WebSocketTransport extends Transport, AsyncDisposable {
 export function openWebSocketTransport(
   options: WebSocketTransportOptions,
 ): Promise<WebSocketTransport> {
-  return openTransportOn(nodeNetwork, options);
+  return runDetached(() => openTransportOn(nodeNetwork, options));
 }
 
 /** {@link openWebSocketTransport} with an injected network, for tests. */

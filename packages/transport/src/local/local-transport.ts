@@ -8,13 +8,14 @@
  */
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  bindDetached,
   CLOCK,
   callable,
   type Fields,
   name,
   positive,
   required,
-  runUntraced,
+  runDetached,
   SharedTimer,
 } from '@ds/internal';
 import { Loopback } from '@ds/internal/frames';
@@ -70,7 +71,7 @@ export async function openLocalTransport(
   medium: Medium,
 ): Promise<Transport & AsyncDisposable> {
   const transport = new LocalTransport(options);
-  await transport.join(medium, options);
+  await runDetached(() => transport.join(medium, options));
   return transport;
 }
 
@@ -111,7 +112,7 @@ class LocalTransport implements Transport, AsyncDisposable {
     this.#loopback = new Loopback({
       clock,
       maxQueuedBytes,
-      deliver: (channel, plain) => runUntraced(() => this.#table.deliver(self, channel, plain)),
+      deliver: (channel, plain) => runDetached(() => this.#table.deliver(self, channel, plain)),
       drained: () => this.#table.drain(self),
     });
   }
@@ -127,7 +128,8 @@ class LocalTransport implements Transport, AsyncDisposable {
         timeout: timeout.signal,
         joined: (address, id) => this.#connect(address, id),
         left: (address) => this.#disconnect(address),
-        received: (from, packet) => this.#receive(from, packet),
+        // A port's events have the context in which the application has created it.
+        received: bindDetached((from, packet) => this.#receive(from, packet)),
       });
     } finally {
       timer.cancel();

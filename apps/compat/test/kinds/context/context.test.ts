@@ -1,6 +1,6 @@
 /**
  * A callback runs in the async context of the call that it was passed to, and never in that of
- * another request, however the work is queued, batched or retried.
+ * another request, however the work is queued, batched or retried. Long-lived work runs in none.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { globSync, readFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ it.each(Object.entries(ENTRANCES))('%s keeps its own async context', async (_, {
     () =>
       void calls.push({ expected, actual: tenant.getStore() });
 
-  const probes = { opener: probeFor('opener'), noContext: probeFor(undefined) };
+  const probes = { noContext: probeFor(undefined) };
   const request = await host.drive(tenant.run('opener', () => open(host, probes)));
   // The second burst finds loops and timers that the first has started.
   for (const names of [

@@ -36,8 +36,8 @@ type Request = (name: string, own: Probe) => unknown;
 interface Entrance {
   /** The file below `packages` that declares the callback. */
   readonly declaredIn: string;
-  /** A callback that is registered here calls `opener`, or `noContext` if it is promised no context. */
-  open(host: Host, probes: { opener: Probe; noContext: Probe }): Request | Promise<Request>;
+  /** A callback that is registered here outlives the call, and calls `noContext`. */
+  open(host: Host, probes: { noContext: Probe }): Request | Promise<Request>;
 }
 
 const row = (declaredIn: string, open: Entrance['open']): Entrance => ({ declaredIn, open });
@@ -110,10 +110,10 @@ const roomRows = (backend: 'store' | 'journal'): Record<string, Entrance> => ({
   }),
   [`access of Rooms, in a ${backend}`]: row(
     'crdt/src/rooms/rooms-options.ts',
-    async (host, { opener }) => {
+    async (host, { noContext }) => {
       const { own, join, clock, random } = host;
       const access = () => {
-        opener();
+        noContext();
         return 'write';
       };
       await roomsOf(host, backend, { access });
@@ -125,8 +125,8 @@ const roomRows = (backend: 'store' | 'journal'): Record<string, Entrance> => ({
   ),
   [`onChange of Rooms, in a ${backend}`]: row(
     'crdt/src/rooms/rooms-options.ts',
-    async (host, { opener }) => {
-      const rooms = await roomsOf(host, backend, { onChange: opener });
+    async (host, { noContext }) => {
+      const rooms = await roomsOf(host, backend, { onChange: noContext });
       return (name) => rooms.change(name, schema, ({ count }) => count.add(1));
     },
   ),
@@ -145,28 +145,28 @@ function transactionRow(open: (host: Host) => Promise<Transactions<'json'>>): En
 }
 
 export const ENTRANCES: Readonly<Record<string, Entrance>> = {
-  'Queue.work': row('broker/src/queue/api.ts', async (host, { opener }) => {
+  'Queue.work': row('broker/src/queue/api.ts', async (host, { noContext }) => {
     const queue = await (await brokerOf(host)).queue('jobs');
-    queue.work(opener);
+    queue.work(noContext);
     return (name) => queue.add(name);
   }),
-  'onError of Queue.work': row('broker/src/queue/api.ts', async (host, { opener }) => {
+  'onError of Queue.work': row('broker/src/queue/api.ts', async (host, { noContext }) => {
     const queue = await (await brokerOf(host)).queue('jobs', { maxAttempts: 1 });
-    queue.work(() => Promise.reject(new Error('failed')), { onError: opener });
+    queue.work(() => Promise.reject(new Error('failed')), { onError: noContext });
     return (name) => queue.add(name);
   }),
-  'Topic.consume': row('broker/src/topic/topic.ts', async (host, { opener }) => {
+  'Topic.consume': row('broker/src/topic/topic.ts', async (host, { noContext }) => {
     const topic = await (await brokerOf(host)).topic('events', { partitions: 1 });
     topic.consume('group', (_, context) => {
-      opener();
-      context.with(opener);
+      noContext();
+      context.with(noContext);
     });
     return (value) => topic.publish({ value });
   }),
-  'Broker.assign': row('broker/src/broker.ts', async (host) => {
+  'Broker.assign': row('broker/src/broker.ts', async (host, { noContext }) => {
     const broker = await brokerOf(host);
-    return (group, own) =>
-      inBackground(host, (signal) => broker.assign({ group, partitions: 1, signal }, own));
+    return (group) =>
+      inBackground(host, (signal) => broker.assign({ group, partitions: 1, signal }, noContext));
   }),
 
   'Cache.fetch': row('cache/src/cache.ts', (host) => {
@@ -204,10 +204,10 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
       }),
     ]),
   ),
-  openWriteBehind: row('cache/src/write-behind.ts', async (host, { opener }) => {
+  openWriteBehind: row('cache/src/write-behind.ts', async (host, { noContext }) => {
     const { own, store, clock, random } = host;
     const options = { cache: cacheOf(host), store: await store(), clock, random };
-    const writer = own(await openWriteBehind({ ...options, write: slowly(host, opener) }));
+    const writer = own(await openWriteBehind({ ...options, write: slowly(host, noContext) }));
     return (name) => writer.set(name, 1);
   }),
   'ClusterCache.fetch': row('cache/src/cluster/cluster-cache.ts', (host) => {
@@ -240,23 +240,23 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
         await tx.put('contended', name);
       });
   }),
-  'work of a cluster’s queue': row('broker/src/queue/api.ts', async (host, { opener }) => {
+  'work of a cluster’s queue': row('broker/src/queue/api.ts', async (host, { noContext }) => {
     const queue = await services.openQueue(await memberOf(host), 'jobs');
-    queue.work(opener);
+    queue.work(noContext);
     return (name) => queue.add(name);
   }),
 
   ...roomRows('store'),
   ...roomRows('journal'),
-  'Rooms.follow': row('crdt/src/rooms/journal/follow-rooms.ts', async (host, { opener }) => {
+  'Rooms.follow': row('crdt/src/rooms/journal/follow-rooms.ts', async (host, { noContext }) => {
     const rooms = await roomsOf(host, 'journal');
-    inBackground(host, (signal) => rooms.follow({ name: 'search', handle: opener, signal }));
+    inBackground(host, (signal) => rooms.follow({ name: 'search', handle: noContext, signal }));
     return (name) => rooms.change(name, schema, ({ count }) => count.add(1));
   }),
-  'access of serveOt': row('crdt/src/ot/server.ts', async (host, { opener }) => {
+  'access of serveOt': row('crdt/src/ot/server.ts', async (host, { noContext }) => {
     const { own, join, clock, random } = host;
     const access = () => {
-      opener();
+      noContext();
       return 'write' as const;
     };
     own(serveOt({ transport: join('server'), journal: await journalOf(host), access, clock }));
@@ -272,10 +272,10 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
     const { position: to } = await journal.append([{ stream: 'log', records }]);
     return (name, own) => journal.moveCheckpoint(name, { from: 0, to }, { with: own });
   }),
-  follow: row('journal/src/checkpointed-consumer.ts', async (host, { opener }) => {
+  follow: row('journal/src/checkpointed-consumer.ts', async (host, { noContext }) => {
     const journal = await journalOf(host);
-    inBackground(host, (signal) => follow(journal, { name: 'mail', handle: opener, signal }));
-    inBackground(host, (signal) => follow(journal, { name: 'sums', update: opener, signal }));
+    inBackground(host, (signal) => follow(journal, { name: 'mail', handle: noContext, signal }));
+    inBackground(host, (signal) => follow(journal, { name: 'sums', update: noContext, signal }));
     return (stream) => journal.append([{ stream, records }]);
   }),
   'update of a Kv': row('kv/src/update.ts', async (host) => {
@@ -346,19 +346,19 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
     return (name, own) => Promise.all([store.bulkLoad(entries(name, own)), store.transact(own)]);
   }),
 
-  'Requests.serve, in memory': row('transport/src/requests.ts', (host, { opener }) => {
+  'Requests.serve, in memory': row('transport/src/requests.ts', (host, { noContext }) => {
     const { own, join, clock } = host;
     const options = { name: 'echo', decodeRequest: same, decodeResponse: same, clock };
-    own(new Requests({ ...options, transport: join('server') })).serve(slowly(host, opener));
+    own(new Requests({ ...options, transport: join('server') })).serve(slowly(host, noContext));
     const client = own(new Requests({ ...options, transport: join('client') }));
     return (name) => client.request('server', name, { timeoutMs: 1_000 });
   }),
-  'a message to the node itself': row('transport/src/transport.ts', async (host, { opener }) => {
+  'a message to the node itself': row('transport/src/transport.ts', async (host, { noContext }) => {
     const { own, clock } = host;
     const port = new ThreadRelay().createPort();
     const transport = own(await openThreadTransport({ self: 'a', port, clock }));
     const channel = transport.channel('news', same);
-    channel.onMessage(opener);
+    channel.onMessage(noContext);
     return (name) => channel.send('a', name);
   }),
 
