@@ -77,6 +77,8 @@ export interface IndexDriver {
   finish(index: ListedIndex, call: IndexCallOptions): Promise<void>;
   query(index: ListedIndex, interval: Interval, call: IndexReadOptions): Promise<IndexPage>;
   verify(index: ListedIndex, call: IndexCallOptions): Promise<IndexReport>;
+  /** Whether the entries of a record in a built index differ from what the function gives now. */
+  differs(index: ListedIndex, record: StoredRecord, call: IndexCallOptions): Promise<boolean>;
 }
 
 export type Drivers = Readonly<Record<ListedIndex['scope'], IndexDriver>>;

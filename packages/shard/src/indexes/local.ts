@@ -6,7 +6,7 @@
 
 import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { Committed } from '@ds/kv/internal';
-import { ShardError } from '../errors.ts';
+import { hasCode, ShardError } from '../errors.ts';
 import { type Attachment, decodeRecord, type StoredRecord } from '../format/envelope.ts';
 import { compare, concat, EMPTY, showKey, startsWith, successor } from '../format/keys.ts';
 import { assertReady, definitionOf, type ListedIndex } from '../index-entries/definition.ts';
@@ -179,6 +179,20 @@ export class LocalIndexes implements IndexDriver {
       ...(definitionOf(router.options.definitions, index.name).unique && { duplicates: shared }),
       keys: [...keys.values()],
     };
+  }
+
+  /** A record names its entries, so this needs no read. */
+  async differs(index: ListedIndex, record: StoredRecord): Promise<boolean> {
+    const prefix = entryPrefix(index);
+    const stored = record.attachments.filter(({ key }) => startsWith(key, prefix));
+    try {
+      const expected = this.#expected(index, record);
+      return expected.length !== stored.length || expected.some(({ key }) => !has(stored, key));
+    } catch (error) {
+      // The function that built the index has accepted every record.
+      if (hasCode(error, 'KV_INVALID_VALUE', 'KV_TOO_LARGE')) return true;
+      throw error;
+    }
   }
 
   #countMissing(

@@ -15,10 +15,9 @@ import { hasCode, ShardError } from '../errors.ts';
 import { definitionOf, type ListedIndex, notReady } from '../index-entries/definition.ts';
 import { type IndexPage, type IndexQuery, planQuery } from '../index-entries/query.ts';
 import type { Router } from '../routing/router.ts';
-import { GlobalIndexes, type IndexLag } from './global/global.ts';
+import type { GlobalIndexes, IndexLag } from './global/global.ts';
 import {
   build,
-  type Drivers,
   drop,
   type IndexBuildOptions,
   type IndexCallOptions,
@@ -26,7 +25,7 @@ import {
   type IndexReport,
   listed,
 } from './lifecycle.ts';
-import { LocalIndexes } from './local.ts';
+import type { LocalIndexes } from './local.ts';
 import { transactionHooks } from './transaction-hooks.ts';
 
 /**
@@ -84,10 +83,11 @@ export interface IndexMethods {
   readonly transactionHooks?: TransactionHooks;
 }
 
-export function indexMethods(router: Router): IndexMethods {
-  const local = new LocalIndexes(router);
-  const global = new GlobalIndexes(router);
-  const drivers: Drivers = { local, global };
+export function indexMethods(
+  router: Router,
+  drivers: { readonly local: LocalIndexes; readonly global: GlobalIndexes },
+): IndexMethods {
+  const { local, global } = drivers;
   const callOptions = (who: string, given?: IndexCallOptions) =>
     checkOptions(who, given, { signal: abortSignal });
   const buildOptions = (who: string, given?: IndexBuildOptions) =>

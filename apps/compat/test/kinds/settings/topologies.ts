@@ -29,6 +29,33 @@ const replicaOf = ({ join, store, ports }: Host) => ({
   cluster: 'shop',
 });
 
+/** Finds a record by what `keys` makes of its value. */
+function builtIndex(scope: 'local' | 'global'): Entrance {
+  const OTHER_ENTRIES = /are not those that its function gives/;
+  const asText = (value: Uint8Array) => [Buffer.from(value).toString()];
+  const rejecting = () => [undefined];
+  return {
+    covers: [],
+    stored: 1,
+    kept: [{ keys: () => ['paid'] }],
+    refused: [
+      [{ keys: () => ['PAID'] }, OTHER_ENTRIES],
+      [{ keys: () => ['paid', 'PAID'] }, OTHER_ENTRIES],
+      ...(scope === 'local' ? [[{ keys: rejecting }, OTHER_ENTRIES] as const] : []),
+    ],
+    async open(host, changed) {
+      const store = scope === 'global' ? await kvOf(host, 'entries') : undefined;
+      const indexes = { byState: { scope, store, keys: asText, ...changed } };
+      const kv = host.own(await openIndexed(await kvOf(host), { ...host.ports, indexes }));
+      const index = kv.index('byState');
+      return {
+        write: () => kv.put('user/ada', 'paid').then(() => index.build()),
+        read: async () => (await index.query({ eq: 'paid' })).entries.length,
+      };
+    },
+  };
+}
+
 export function clusterOf({
   server,
   disk: { fileSystem },
@@ -81,6 +108,15 @@ export const TOPOLOGIES: Entrances = {
         host.own(await openIndexed(await kvOf(host), { ...host.ports, indexes: {}, ...changed })),
       ),
   },
+  'store with a partition key': {
+    covers: [],
+    stored: 'paid',
+    kept: [{ partitionKey: () => 'user' }],
+    refused: [[{ partitionKey: (key: Uint8Array) => key.subarray(0, 5) }, /would not find/]],
+    open: sharded({ by: 'hash', partitionKey: (key: Uint8Array) => key.subarray(0, 4) }),
+  },
+  'local index': builtIndex('local'),
+  'global index': builtIndex('global'),
   'transactions across shards': {
     covers: ['openTransactions'],
     stored: 7,

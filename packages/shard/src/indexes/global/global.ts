@@ -175,13 +175,8 @@ export class GlobalIndexes implements IndexDriver {
       if (keys.size < MAX_REPORTED_KEYS) keys.set(key.toHex(), key.slice());
     };
     const checkRecord = async (scanned: StoredRecord): Promise<void> => {
-      const key = router.layout.userKey(scanned.key);
-      const pending = updatesOf(index, scanned);
-      for (const [id, indexKey] of storedKeys(index, scanned.value, key)) {
-        if (pending.has(id) || isLive(await store.get(concat(prefix, indexKey, key), options)))
-          continue;
-        if ((await loadRecord(router, scanned.key, call))?.version === scanned.version)
-          report('missing', key);
+      for (let left = await this.#countMissing(index, scanned, call); left > 0; left -= 1) {
+        report('missing', router.layout.userKey(scanned.key));
       }
     };
     const checkEntry = async (entry: Entry): Promise<void> => {
@@ -202,6 +197,34 @@ export class GlobalIndexes implements IndexDriver {
     await settled(group.map(checkEntry));
     assertReady(await router.refresh(call.signal), listed);
     return { ok: counts.missing + counts.extra === 0, ...counts, keys: [...keys.values()] };
+  }
+
+  /** Extra entries are not looked for, because a query checks each entry against its record. */
+  async differs(
+    listed: ListedIndex,
+    record: StoredRecord,
+    call: IndexCallOptions,
+  ): Promise<boolean> {
+    return (await this.#countMissing(this.#resolve(listed), record, call)) > 0;
+  }
+
+  async #countMissing(
+    index: GlobalIndex,
+    scanned: StoredRecord,
+    call: IndexCallOptions,
+  ): Promise<number> {
+    const options = { consistency: 'linearizable', signal: call.signal } as const;
+    const key = this.#router.layout.userKey(scanned.key);
+    const pending = updatesOf(index, scanned);
+    let missing = 0;
+    for (const [id, indexKey] of storedKeys(index, scanned.value, key)) {
+      if (pending.has(id)) continue;
+      if (isLive(await index.store.get(concat(index.entryPrefix, indexKey, key), options)))
+        continue;
+      const now = await loadRecord(this.#router, scanned.key, call);
+      if (now?.version === scanned.version) missing += 1;
+    }
+    return missing;
   }
 
   async lag(listed: ListedIndex, call: IndexCallOptions): Promise<IndexLag> {
