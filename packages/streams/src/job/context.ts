@@ -17,6 +17,8 @@ export interface JobContext {
   readonly sources: ReadonlyMap<string, Source>;
   /** The names of the sources that must be read from the first message that they ever had. */
   readonly wholeSources: readonly string[];
+  /** The names of the sources in which compaction must have left no gap. */
+  readonly gaplessSources: readonly string[];
   readonly sinks: ReadonlyMap<string, Sink>;
   readonly deadLetters: Sink | undefined;
   readonly onDropped: (dropped: Dropped) => void;

@@ -24,6 +24,12 @@ export interface Source {
   readonly name?: string | undefined;
   /** The number of partitions, which are numbered from 0. */
   readonly partitions: number;
+  /**
+   * Whether a partition's offsets count from 1 without gaps, unless messages were removed. A job that
+   * needs every message then fails at a gap.
+   * @default false
+   */
+  readonly hasConsecutiveOffsets?: boolean | undefined;
   /** Whether the input ends with its last existing message. @default false */
   readonly bounded?: boolean | undefined;
   /**

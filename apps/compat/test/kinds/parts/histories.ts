@@ -98,16 +98,16 @@ function journalIndex(scope: { readonly category?: string }): History {
 }
 
 /** Each of the topics `all` and `cut` gets the three records, and retention applies to `cut`. */
-async function topics(isTrimmed: boolean) {
+async function topics(isTrimmed: boolean, isCompacted: boolean) {
   const journal = await newJournal();
   const broker = closedLater(await openBroker({ journal }));
   const open = (name: string) => broker.topic(name, { partitions: 1 });
   const [all, cut, out] = [await open('all'), await open('cut'), await open('out')];
   const messages = KEYS.map((key) => ({ key, value: 1 }));
-  await cut.publish([{ key: 'a', value: 0 }, ...messages].slice(isTrimmed ? 1 : 0));
+  await cut.publish([{ key: 'a', value: 0 }, ...messages].slice(isCompacted ? 0 : 1));
   await all.publish(messages);
-  // Compaction leaves a gap in the offsets, which is no loss.
-  await (isTrimmed ? cut.retain({ maxRecords: 2 }) : cut.compact());
+  if (isCompacted) await cut.compact();
+  if (isTrimmed) await cut.retain({ maxRecords: 2 });
   return { journal, all, cut, out };
 }
 
@@ -115,13 +115,16 @@ async function lengthOf(topic: Topic, after?: number): Promise<number> {
   return (await Array.fromAsync(topic.read(0, { after }))).flat().length;
 }
 
-/** @param build writes one result to `out` for each record of `cut` */
-function streamJob(build: (pipeline: Pipeline) => void): History {
+/**
+ * @param build writes one result to `out` for each record of `cut`
+ * @param isTable whether a gap that compaction leaves in the offsets is no loss
+ */
+function streamJob(build: (pipeline: Pipeline) => void, isTable = true): History {
   return {
     declaredIn: 'streams/src/job/open-job.ts',
     code: 'STREAMS_OFFSET_REMOVED',
     async prepare(isTrimmed) {
-      const { journal, all, cut, out } = await topics(isTrimmed);
+      const { journal, all, cut, out } = await topics(isTrimmed, isTable && !isTrimmed);
       const pipeline = new Pipeline();
       build(pipeline);
       const hasAll = pipeline.nodes.some(({ source }) => source?.name === 'all');
@@ -175,7 +178,7 @@ export const HISTORIES: Readonly<Record<string, History>> = {
       .keyBy(() => 'all')
       .count()
       .to('out');
-  }),
+  }, false),
   'the data that a consumer of a journal updates': {
     declaredIn: 'journal/src/checkpointed-consumer.ts',
     code: 'JOURNAL_REMOVED',
@@ -210,7 +213,7 @@ export const HISTORIES: Readonly<Record<string, History>> = {
   'a read of a topic from its start': {
     code: 'BROKER_OFFSET_REMOVED',
     async prepare(isTrimmed) {
-      const { cut } = await topics(isTrimmed);
+      const { cut } = await topics(isTrimmed, !isTrimmed);
       return () => lengthOf(cut, 0);
     },
   },
