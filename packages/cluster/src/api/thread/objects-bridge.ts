@@ -67,6 +67,12 @@ export function objectsBridge(
       if (sent === undefined) return undefined;
       const { stream, ...info } = sent;
       const body = calls.read<Uint8Array>(stream, options?.signal);
+      const { markSpent } = await import('@ds/objects/internal');
+      const { next } = body;
+      body.next = () => {
+        markSpent(body);
+        return next();
+      };
       const bytes = (): Promise<Uint8Array> => concatenate(body, info.end - info.start);
       const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
       return { ...info, body, bytes, text: async () => decoder.decode(await bytes()) };
