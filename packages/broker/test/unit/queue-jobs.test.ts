@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { StreamWrite } from '@ds/journal';
 import { describe, expect, it, vi } from 'vitest';
-import type { JobStatus, Queue } from '../../src/index.ts';
+import type { JobContext, JobStatus, Queue } from '../../src/index.ts';
 import { EMPTY, hang, QUIET, setUp } from './queue-fixture.ts';
 
 const jobs = (length: number) => Array.from({ length }, (_, data) => ({ data }));
@@ -85,6 +85,32 @@ it('a result that cannot be stored is reported, and its job completes', async ()
     'TypeError',
     'BROKER_TOO_LARGE',
   ]);
+});
+
+// Vitest fails a file in which a rejection is unhandled.
+it('progress and extend reject only a caller that awaits them', async () => {
+  const { start, clock } = await setUp();
+  const { queue } = await start();
+  const id = await queue.add(1);
+  const onError = vi.fn();
+  const [context, finish] = [Promise.withResolvers<JobContext>(), Promise.withResolvers<void>()];
+  queue.work(
+    (_, given) => {
+      context.resolve(given);
+      return finish.promise;
+    },
+    { onError },
+  );
+  await clock.run(0);
+  const { progress, extend } = await context.promise;
+  await queue.cancel(id);
+
+  const calls = [progress(Number.NaN), extend()];
+  await clock.run(0);
+  await new Promise(setImmediate);
+  expect(onError.mock.calls).toEqual([[expect.any(TypeError), id]]);
+  for (const call of calls) await expect(call).rejects.toThrow();
+  finish.resolve();
 });
 
 it('a cancelled job aborts its handler, holds its key until that returns, and is not retried', async () => {
