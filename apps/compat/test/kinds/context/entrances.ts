@@ -378,6 +378,7 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
 
 /** The other public files that match the pattern of a callback, each with the reason why it needs no row. */
 export const WITHOUT_A_ROW: Readonly<Record<string, string>> = {
+  'storage/src/tables/open-tables.ts': 'it calls transact of its engine',
   'storage/src/typed/store.ts': 'it calls transact of its engine',
   'storage/src/typed/transaction.ts': 'it calls transact of its engine',
   'storage-btree/src/typed.ts': 'it calls transact of its engine',

@@ -220,7 +220,7 @@ export const HISTORIES: Readonly<Record<string, History>> = {
   'a consumer group that existed before the retention': {
     code: 'BROKER_OFFSET_REMOVED',
     async prepare(isTrimmed) {
-      const { all } = await topics(false);
+      const { all } = await topics(false, !false);
       await all.resetGroup('group', 'earliest');
       if (isTrimmed) await all.retain({ maxRecords: 2 });
       return async () => {
