@@ -5,6 +5,7 @@ import {
   type TableWriters,
   table,
 } from '@ds/storage';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { openLsmStore } from '@ds/storage-lsm';
 import { describe, expect, it } from 'vitest';
 import {
@@ -35,6 +36,7 @@ const commands = {
       return 'taken';
     }
   },
+  now: (_db: Db, _: undefined, { now }: TablesContext) => now,
   move(db: Db, _: undefined, { store }: TablesContext) {
     for (const { key, value } of [...store.range({ prefix: ['user'], limit: 100 })]) {
       db.users.put(value as User);
@@ -192,7 +194,7 @@ it('an execute never gets a step of the tables, and a command can move its keys'
   await deploy('b', code({ indexes: ['city'] }));
   await world.runFor(10_000);
   expect(executed).toHaveLength(1);
-  expect(problems).toEqual([expect.stringMatching(/^b: .*the leader has no tables/)]);
+  expect(problems).toEqual([expect.stringMatching(/^b: .*one without tables/)]);
 
   for (const id of ['c', 'a']) await deploy(id, code({ indexes: ['city'] }));
   await settle(members.b!.propose(['move']));
@@ -219,4 +221,32 @@ it('a failing onExpire backs off, is reported once, and holds up no other record
   expect(problems).toEqual([expect.stringMatching(/\[1\] of 'users' cannot expire: a bug/)]);
   const found = await settle(Promise.all([query(['byId', 1]), query(['byId', 2])]));
   expect(found).toEqual([{ id: 1, until: 1 }, undefined]);
+});
+
+it('records expire while a full disk stops a build, which then resumes', async () => {
+  const fileSystem = new MemoryFileSystem({ maxBytes: 2 ** 20 });
+  const disk = { fileSystem, segmentBytes: 2 ** 13, openStore: async () => new MemoryStore() };
+  const rules = (more = {}) =>
+    code({ expires: 'until', ...more }, { ...disk, onExpire: { users() {} } });
+  const { world, members, problems, settle, deploy } = await group(rules(), ['a']);
+  const users = Array.from({ length: 1_000 }, (_, id) => ({ id, city: 'Oslo' }));
+  const now = await settle(members.a!.propose(['now']));
+  const due = { id: -1, until: now + 5_000 };
+  await settle(members.a!.propose(['save', [due, ...users]]));
+  await settle(members.a!.close());
+  await deploy('a', rules({ indexes: ['city'] }));
+
+  const ballast = fileSystem.open('ballast', { mode: 'create' });
+  for (let bytes = 2 ** 20; bytes >= 64; bytes /= 2) {
+    expect(() => {
+      for (;;) ballast.preallocate(ballast.size() + bytes);
+    }).toThrow(expect.objectContaining({ code: 'STORAGE_FULL' }));
+  }
+  await world.runFor(7_000);
+  expect(problems.join()).toMatch(/building the index .* the disk is full/);
+  expect(await settle(members.a!.query(['byId', -1]))).toBeUndefined();
+
+  ballast.close();
+  fileSystem.remove('ballast');
+  expect(await settle(members.a!.query(['inCity', 'Oslo']))).toBe(1_000);
 });

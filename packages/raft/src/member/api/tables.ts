@@ -19,7 +19,7 @@ import {
   typedReader,
 } from '@ds/storage';
 import type { TableSet, TableStep } from '@ds/storage/internal';
-import { messageOf, RaftError } from '../../errors.ts';
+import { messageOf, type RaftError } from '../../errors.ts';
 import { CommandRefusal } from '../../refusal.ts';
 import { CODECS } from '../codec.ts';
 import type { BackgroundParts } from '../service/leader-task.ts';
@@ -38,7 +38,6 @@ export type TableCommands<T extends Tables> = Commands<TableWriters<T>, TablesCo
 export type TableQueries<T extends Tables> = Queries<TableReaders<T>, TablesContext<TypedReader>>;
 
 const STEP_MARK = '$';
-const STEP_FAILED = '$step-failed';
 
 /** A decoded step. No command that a caller sends is an instance. */
 class StepCommand {
@@ -77,14 +76,6 @@ export function rulesOnTables(
     throw refusal(INDEX_BUILDING, unfinished);
   }
 
-  function runStep(store: TypedTransaction, step: TableStep): unknown {
-    try {
-      return tables.runStep(store, step, { now: clock.now(), members });
-    } catch (error) {
-      throw refusal(STEP_FAILED, error);
-    }
-  }
-
   const { decode } = CODECS.json;
   return {
     decodeCommand: (command) =>
@@ -93,7 +84,7 @@ export function rulesOnTables(
         : decode(command),
     execute: (store, command) =>
       command instanceof StepCommand
-        ? runStep(store as TypedTransaction, command.step)
+        ? tables.runStep(store as TypedTransaction, command.step, { now: clock.now(), members })
         : call(named.execute, store as TypedTransaction, command),
     query: (store, query) => call(named.query, store as TypedReader, query),
   };
@@ -109,6 +100,7 @@ function refusal(code: string, cause: unknown): CommandRefusal {
 
 export interface UpkeepParts extends BackgroundParts {
   readonly machine: MemberMachine;
+  /** Through this member's client, which finds the leader and retries without end. */
   readonly propose: (command: Uint8Array, options: { signal: AbortSignal }) => Promise<Uint8Array>;
 }
 
@@ -117,31 +109,43 @@ export interface UpkeepParts extends BackgroundParts {
  * @throws {StorageError} `STORAGE_FORMAT` if a table is stored under another key than it declares
  */
 export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
-  const { node, machine, clock, stopped: signal, warn, propose } = parts;
+  const { node, machine, clock, stopped: signal, warn } = parts;
   const state = typedReader(machine);
   if (!machine.isRestoring) tables.checkKeys(state);
-
-  async function run(step: TableStep): Promise<unknown> {
-    try {
-      const command = pooledText(STEP_MARK + JSON.stringify(step));
-      return CODECS.json.decode(await propose(command, { signal }));
-    } catch (error) {
-      const isUnread = error instanceof RaftError && error.code === 'RAFT_REFUSED';
-      if (!isUnread || error.refusalCode === STEP_FAILED || leads()) throw error;
-      throw new Error('the leader has no tables; deploy them on every member', { cause: error });
-    }
-  }
 
   const leads = (): boolean => node.status().role === 'leader';
   const isCurrent = (): boolean => {
     const { leader, members } = node.status();
     return leader !== undefined && members.includes(node.self) && !machine.isRestoring;
   };
-  void tables
-    .upkeep({
-      ...{ self: node.self, clock, signal, leads, run, report: warn },
-      state: () => (isCurrent() ? state : undefined),
-      members: () => node.status().members,
-    })
-    .keepUp();
+  const upkeep = tables.upkeep({
+    ...{ self: node.self, clock, signal, leads, report: warn },
+    state: () => (isCurrent() ? state : undefined),
+    members: () => node.status().members,
+    run: async (step) =>
+      CODECS.json.decode(await proposeStep(pooledText(STEP_MARK + JSON.stringify(step)), parts)),
+  });
+  void upkeep.keepUp();
+}
+
+/**
+ * A step may be repeated or lost, so the leader proposes its own without a session or retries. A full disk
+ * then fails a step of a build immediately. Retrying it would hold up the expiries, which free the disk.
+ */
+async function proposeStep(
+  step: Uint8Array,
+  { node, stopped: signal, propose }: UpkeepParts,
+): Promise<Uint8Array> {
+  try {
+    return await node.propose(step, { signal });
+  } catch (error) {
+    const { code, cause } = error as RaftError;
+    if (code !== 'RAFT_NOT_LEADER' && code !== 'RAFT_UNCERTAIN') throw cause ?? error;
+  }
+
+  return propose(step, { signal }).catch((error: RaftError) => {
+    if (error.code !== 'RAFT_REFUSED') throw error;
+    const text = `the leader has refused it, as one without tables does: ${error.message}`;
+    throw new Error(text, { cause: error });
+  });
 }
