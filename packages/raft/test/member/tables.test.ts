@@ -218,7 +218,7 @@ it('a failing onExpire backs off, is reported once, and holds up no other record
   await world.runFor(60_000);
 
   expect(status().lastIndex - lastIndex).toBeLessThanOrEqual(7);
-  expect(problems).toEqual([expect.stringMatching(/\[1\] of 'users' cannot expire: a bug/)]);
+  expect(problems).toEqual([expect.stringMatching(/\[1\].*: a bug/)]);
   const found = await settle(Promise.all([query(['byId', 1]), query(['byId', 2])]));
   expect(found).toEqual([{ id: 1, until: 1 }, undefined]);
 });

@@ -129,8 +129,8 @@ export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
 }
 
 /**
- * A step may be repeated or lost, so the leader proposes its own without a session or retries. A full disk
- * then fails a step of a build immediately. Retrying it would hold up the expiries, which free the disk.
+ * A step may be repeated or lost, so the leader proposes its own without a session or retries. On a
+ * full disk, a build's step then fails and is reported, and the expiries that free the disk go on.
  */
 async function proposeStep(
   step: Uint8Array,
