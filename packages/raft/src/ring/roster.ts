@@ -25,7 +25,7 @@ export interface RosterState {
 export type RosterCommand =
   /** From the leader: these voters are not in the ring yet. */
   | { readonly type: 'add'; readonly ids: readonly NodeId[] }
-  /** From the leader: the complete list of silent nodes. */
+  /** From the leader, or a node that hands keys over: the complete list of nodes without keys. */
   | { readonly type: 'down'; readonly ids: readonly NodeId[] }
   /** From a node whose admission was interrupted. */
   | { readonly type: 'join'; readonly id: NodeId }
