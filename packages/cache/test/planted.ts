@@ -39,16 +39,18 @@ function sleepy(clock: Clock): Clock {
   };
 }
 
-type Stories = typeof import('./cluster/stories.ts');
+type Story = () => Promise<string | undefined>;
 
-function scripted(name: keyof Stories): (patch: Patch) => Attempt {
-  const url = new URL('./cluster/stories.ts', import.meta.url);
+function scripted(name: string, file = 'stories.ts'): (patch: Patch) => Attempt {
+  const url = new URL(`./cluster/${file}`, import.meta.url);
   return (patch) =>
-    withPatch<Stories>(url, patch, async (stories) => {
-      const message = await stories[name]();
+    withPatch<Record<string, Story>>(url, patch, async (stories) => {
+      const message = await stories[name]!();
       return message === undefined ? undefined : { events: 1, message };
     });
 }
+
+const released = (name: string) => scripted(name, 'release-stories.ts');
 
 function broadcast(patch: Patch): Attempt {
   const url = new URL('./cluster/broadcast-scenario.ts', import.meta.url);
@@ -119,8 +121,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a new owner serves values while other nodes still use the previous one',
     patch: {
       file: `${SOURCES}/directory.ts`,
-      find: 'nowMs < start.atMs + viewLagMs',
-      replace: 'nowMs < start.atMs',
+      find: '|| nowMs < start.atMs + viewLagMs',
+      replace: '|| nowMs < start.atMs',
     },
     shownBy: 'changes',
   },
@@ -160,6 +162,70 @@ export const plantedBugs: readonly PlantedBug[] = [
     },
     // Random runs need thousands of seeds to find this.
     story: scripted('lateCaller'),
+  },
+  {
+    name: 'a sharer confirms a revocation, and keeps its lease',
+    patch: {
+      file: `${SOURCES}/cluster-cache.ts`,
+      find: 'this.#leases.revoke(owner);',
+      replace: '',
+    },
+    story: released('reachableSharer'),
+  },
+  {
+    name: 'an owner releases its keys before its leases have ended',
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'if (earlier.length > 0) return false;',
+      replace: '',
+    },
+    story: released('unreachableSharer'),
+  },
+  {
+    name: 'an owner releases its keys before it has seen the new view',
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'if (ownership.firstSeen(epoch) === undefined) return false;',
+      replace: '',
+    },
+    story: released('laggingOwner'),
+  },
+  {
+    name: 'an owner releases its keys during its own wait',
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'return !this.mayHaveLeasesBefore({ epoch: previous, atMs }, nowMs);',
+      replace: 'return true;',
+    },
+    story: released('ownerOfAnEarlierView'),
+  },
+  {
+    name: 'a restarted owner forgets that it may have granted leases',
+    patch: {
+      file: `${SOURCES}/takeover.ts`,
+      find: 'view.epoch > this.#firstEpoch',
+      replace: 'true',
+    },
+    story: released('restartedOwner'),
+  },
+  {
+    name: 'a late renewal revives a revoked lease',
+    patch: { file: `${SOURCES}/leases.ts`, find: 'if (!this.#hasEnded) ', replace: '' },
+    story: released('lateRenewal'),
+  },
+  {
+    name: 'a late response grants a revoked lease again',
+    patch: {
+      file: `${SOURCES}/cluster-cache.ts`,
+      find: 'this.#fetcher.detach(() => true);',
+      replace: '',
+    },
+    story: released('lateValue'),
+  },
+  {
+    name: 'a revocation misses a lease that a newer one has replaced',
+    patch: { file: `${SOURCES}/leases.ts`, find: 'known?.end();', replace: '' },
+    story: released('replacedLease'),
   },
   {
     name: 'a missed message is not noticed',

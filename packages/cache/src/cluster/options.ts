@@ -33,7 +33,8 @@ type LocalOptions<V> = Pick<
  */
 export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   /** Connects the nodes: from `@ds/transport-ws`, or `@ds/transport/memory` in tests. */
-  readonly transport: Pick<Transport, 'self' | 'channel' | 'onPeer' | 'problemWith'>;
+  readonly transport: Pick<Transport, 'self' | 'channel' | 'onPeer' | 'problemWith'> &
+    Partial<Pick<Transport, 'peers'>>;
   /**
    * Assigns keys to owners: a `HashRing`, or a function that returns the current one, such as the
    * `view` of `openRing`. The function is called often, so it must be cheap. It must return `undefined` while this node cannot know

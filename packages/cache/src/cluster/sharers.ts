@@ -13,6 +13,10 @@ export interface Session {
   readonly node: NodeId;
   /** The node's incarnation id, which changes on restart. */
   readonly life: number;
+  /** That of the view under which it started. */
+  readonly epoch: number;
+  /** Whether the node has been told to end its lease. */
+  isRevoked: boolean;
   untilMs: number;
   /** Whether the node has left a recall unanswered. */
   isSilent: boolean;

@@ -3,9 +3,8 @@ import { huntBug, plantedBugs } from '../planted.ts';
 
 /** Where the search starts for the bugs that few seeds expose. */
 const FIRST_SEEDS: Record<string, number> = {
-  'a sharer keeps serving after its owner drops the lease': 24,
-  'entries from an earlier ownership stay valid': 5,
-  'a new owner serves values while other nodes still use the previous one': 9,
+  'a sharer keeps serving after its owner drops the lease': 3,
+  'entries from an earlier ownership stay valid': 7,
 };
 
 describe('the simulation notices that', () => {

@@ -14,7 +14,8 @@ export class SmallCluster {
   readonly views: Map<string, ClusterView | undefined> = new Map();
   readonly problems: string[] = [];
 
-  constructor(options: Partial<ClusterCacheOptions<number>> = {}) {
+  constructor(options: Partial<ClusterCacheOptions<number>> = {}, firstView?: ClusterView) {
+    this.view = firstView ?? this.view;
     const open = ({ self, transport, clock, random }: NodeEnvironment): ClusterCache<number> => {
       const view = () => (this.views.has(self) ? this.views.get(self) : this.view);
       const times = { leaseMs: LEASE_MS, viewLagMs: VIEW_LAG_MS };
