@@ -33,8 +33,8 @@ const BUGS: Record<
   'an owner counts each limit separately': [
     'distributedHistory',
     'leases/endpoint.ts',
-    'return { counts, limit,',
-    'return { counts: this.#limit.countsOf(readPolicy({ limit, windowMs: windowMs + limit })), limit,',
+    'policy && this.#tableOf(policy);',
+    'policy && this.#tableOf([policy[0], policy[1] + policy[0], policy[2], policy[3]]);',
   ],
   'leased tokens serve any limit': [
     'loweredUnderLease',
@@ -68,9 +68,9 @@ const BUGS: Record<
   ],
   'a node serves no name that it has not opened': [
     'ownerDies',
-    'leases/serve-limiters.ts',
-    'endpoints.open(name, ownership);',
-    '',
+    'leases/endpoints.ts',
+    'return this.#open(name, ownership);\n    ownership',
+    'return undefined;\n    ownership',
   ],
   'a limit that nobody serves is allowed': [
     'nobodyServes',
