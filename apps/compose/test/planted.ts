@@ -72,15 +72,75 @@ const WEB_SCENARIO = new URL('./simulation/web-scenario.ts', import.meta.url);
 
 export function huntInWebTier(name: string, options: SoakOptions): Promise<CaughtBug> {
   const attempt = withPatch<WebScenario>(WEB_SCENARIO, plantedInWebTier[name]!, (scenario, seed) =>
-    scenario.runWebTier(seed).then(
-      () => undefined,
-      (error: Error) => {
-        if (error.message.split(':')[0] !== name.split(':')[0]) throw error;
-        return { events: 0, message: error.message };
-      },
-    ),
+    failureOf(name, scenario.runWebTier(seed)),
   );
   return findPlantedBug(name, options, attempt);
+}
+
+/** Bugs that the simulation of deploys must detect. Each name begins with the check that must fail. */
+export const plantedInDeploys: Readonly<Record<string, ['clean' | 'faulty', Patch]>> = {
+  'cache: an owner releases its keys before its leases have ended': [
+    'faulty',
+    {
+      file: 'packages/cache/src/cluster/directory.ts',
+      find: 'if (earlier.length > 0) return false;',
+      replace: '',
+    },
+  ],
+  'cache: a sharer confirms a revocation, and keeps its lease': [
+    'clean',
+    {
+      file: 'packages/cache/src/cluster/cluster-cache.ts',
+      find: 'this.#leases.revoke(owner);',
+      replace: '',
+    },
+  ],
+  'latency: a ring closes without a handover': [
+    'clean',
+    {
+      file: 'packages/raft/src/ring/open-ring.ts',
+      find: 'if (this.#canHandOver(self))',
+      replace: 'if (false)',
+    },
+  ],
+  'latency: a closed cache stops answering before the handover': [
+    'clean',
+    {
+      file: 'packages/cache/src/cluster/hosting.ts',
+      find: 'if (this.#leaveHost === undefined) ',
+      replace: '',
+    },
+  ],
+  'latency: an owner that opens late stays silent about it': [
+    'clean',
+    {
+      file: 'packages/cache/src/cluster/first-requests.ts',
+      find: 'pending.owner === owner',
+      replace: 'false',
+    },
+  ],
+};
+
+type DeployScenario = typeof import('./simulation/deploy-scenario.ts');
+const DEPLOY_SCENARIO = new URL('./simulation/deploy-scenario.ts', import.meta.url);
+
+export function huntInDeploys(name: string, options: SoakOptions): Promise<CaughtBug> {
+  const [kind, patch] = plantedInDeploys[name]!;
+  const attempt = withPatch<DeployScenario>(DEPLOY_SCENARIO, patch, (scenario, seed) =>
+    failureOf(name, scenario.runDeploy(seed, kind)),
+  );
+  return findPlantedBug(name, options, attempt);
+}
+
+/** Rejects if the run fails another check than the one that begins the bug's name. */
+function failureOf(name: string, run: Promise<unknown>) {
+  return run.then(
+    () => undefined,
+    (error: Error) => {
+      if (error.message.split(':')[0] !== name.split(':')[0]) throw error;
+      return { events: 0, message: error.message };
+    },
+  );
 }
 
 export function huntInYear(name: string, options: SoakOptions): Promise<CaughtBug> {
@@ -114,6 +174,7 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
   const bugs: CaughtBug[] = [];
   for (const name of Object.keys(plantedBugs)) bugs.push(await hunt(name, options));
   for (const name of Object.keys(plantedInWebTier)) bugs.push(await huntInWebTier(name, options));
+  for (const name of Object.keys(plantedInDeploys)) bugs.push(await huntInDeploys(name, options));
   for (const name of Object.keys(plantedSteps)) bugs.push(await huntInYear(name, options));
   return { bugs };
 }

@@ -1,11 +1,18 @@
-/** The long simulations: `npm run soak -- compose [--scenario shop|ring|web|year]`. */
+/** The long simulations: `npm run soak -- compose [--scenario shop|ring|deploy|web|year]`. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runDeploy } from './simulation/deploy-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runShop } from './simulation/scenario.ts';
 import { runWebTier } from './simulation/web-scenario.ts';
 import { runYear } from './simulation/year/scenario.ts';
 
-const SCENARIOS = { shop: runShop, ring: runRing, web: runWebTier, year: runYear };
+const SCENARIOS = {
+  shop: runShop,
+  ring: runRing,
+  deploy: (seed: number) => runDeploy(seed, 'faulty'),
+  web: runWebTier,
+  year: runYear,
+};
 
 export const scenarios: readonly string[] = Object.keys(SCENARIOS);
 
