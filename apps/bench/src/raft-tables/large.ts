@@ -9,11 +9,11 @@ const HEAP_LIMIT = '--max-old-space-size=128';
 const HOLD_MS = 0.08;
 
 export async function measureLarge(folder: string, records: number): Promise<object> {
-  const group = await startGroup(folder, 'tables', [HEAP_LIMIT]);
+  const group = await startGroup(folder, 'no index', [HEAP_LIMIT]);
   const { client } = group;
   try {
     await inBatches(records, (ids) => client.propose(['save', ids.map((id) => userOf(id))]));
-    await group.deploy('tables with city');
+    await group.deploy('index by city');
     // The election is over, and the build has just begun.
     await client.propose(['save', [userOf(0)]]);
     const build = await underLoad(group, records, () => client.query(['byCity', 0]));

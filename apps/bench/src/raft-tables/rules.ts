@@ -3,6 +3,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { NamedCalls } from '@ds/raft';
 import {
   type Table,
+  type TableOptions,
   type TableReaders,
   type TableWriters,
   type TypedReader,
@@ -10,7 +11,7 @@ import {
   table,
 } from '@ds/storage';
 
-export type Variant = 'tables' | 'tables with city' | 'by hand';
+export type Variant = 'tables' | 'by hand' | 'no index' | 'index by city';
 export type User = { id: number; email: string; team: number; joinedAt: number; city: number };
 type Hold = { id: number; until: number };
 
@@ -25,14 +26,15 @@ type Reader = TableReaders<Schema>;
 const PAGE = 20;
 const stalls = monitorEventLoopDelay({ resolution: 1 });
 
-export function tablesOf(variant: Variant): Schema {
-  const byCity = variant === 'tables with city' ? (['city'] as const) : [];
+const USERS: Record<Exclude<Variant, 'by hand'>, TableOptions<User>> = {
+  tables: { key: 'id', unique: ['email'], indexes: [['team', 'joinedAt']] },
+  'no index': { key: 'id' },
+  'index by city': { key: 'id', indexes: ['city'] },
+};
+
+export function tablesOf(variant: keyof typeof USERS): Schema {
   return {
-    users: table<User>({
-      key: 'id',
-      unique: ['email'],
-      indexes: [['team', 'joinedAt'], ...byCity],
-    }),
+    users: table(USERS[variant]),
     holds: table<Hold>({ key: 'id', expires: 'until' }),
     counts: table({ key: 'name' }),
   };
