@@ -12,24 +12,15 @@
  * them. The short entry then holds `SHARED`, which sends a lookup to the long ones. It stays until the
  * last of those is deleted, so that deleting a record puts nothing, and works on a full disk.
  */
-import type { KeyPart } from '../typed/keys.ts';
+import { encodeKeyParts } from '@ds/internal';
+import type { KeyPart, TypedBounds } from '../typed/keys.ts';
 import type { TypedTransaction } from '../typed/reader.ts';
 import type { Scalar } from './definition.ts';
-import { compareKeys, LAST } from './fields.ts';
+import { compareKeys, joined, LAST, type Parts } from './fields.ts';
 import type { StoredIndex } from './layout.ts';
-
-type Parts = readonly Scalar[];
 
 const LONG = 0;
 const SHARED = true;
-
-/** Keys of the store, from `gte` to before `lt`. */
-export interface EntryRange {
-  readonly gte: readonly KeyPart[];
-  readonly lt: readonly KeyPart[];
-  readonly reverse: boolean;
-  readonly limit: number | undefined;
-}
 
 export class IndexEntries {
   readonly index: StoredIndex;
@@ -56,12 +47,14 @@ export class IndexEntries {
     return this.index.isUnique && !values.includes(null);
   }
 
-  /** The keys of the records with these exclusive values. */
-  holders(values: Parts): Iterable<Parts> {
+  /** The keys of the first `limit` records with these exclusive values. */
+  holders(values: Parts, limit = Number.POSITIVE_INFINITY): Parts[] {
     const short = this.#keyOf(values);
     const holder = this.#store.get(short) as Parts | typeof SHARED | undefined;
     if (holder !== SHARED) return holder === undefined ? [] : [holder];
-    return this.keysWithin({ gte: short, lt: [...short, LAST], reverse: false, limit: undefined });
+    const keys: Parts[] = [];
+    this.scan({ gte: short, lt: [...short, LAST] }, values, (key) => keys.push(key) < limit);
+    return keys;
   }
 
   /** Adds an entry. Exclusive values must have no holder. */
@@ -72,7 +65,7 @@ export class IndexEntries {
 
   /** Adds an entry for the build, and returns the key of another record with its exclusive values. */
   addBesideHolders(values: Parts, key: Parts): Parts | undefined {
-    const [other] = this.isExclusive(values) ? this.holders(values) : [];
+    const [other] = this.isExclusive(values) ? this.holders(values, 1) : [];
     if (other === undefined) return void this.add(values, key);
 
     this.#store.put(this.#keyOf(values, key), LONG);
@@ -87,10 +80,7 @@ export class IndexEntries {
     const isExclusive = this.isExclusive(values);
     const isLong = !isExclusive || store.get(short) === SHARED;
     store.delete(isLong ? this.#keyOf(values, key) : short);
-    if (isExclusive && isLong) {
-      const [remaining] = this.holders(values);
-      if (remaining === undefined) store.delete(short);
-    }
+    if (isExclusive && isLong && this.holders(values, 1).length === 0) store.delete(short);
   }
 
   /**
@@ -107,22 +97,27 @@ export class IndexEntries {
     return order > 0 || (order === 0 && reverse) ? short : [...short, LAST];
   }
 
-  /** The keys of the records whose entries lie within `range`. */
-  *keysWithin(range: EntryRange): Generator<Parts> {
-    const keyStart = this.prefix.length + this.index.fields.length;
-    if (!this.index.isUnique) {
-      for (const entry of this.#store.keys(range)) yield (entry as Parts).slice(keyStart);
+  /**
+   * Passes the key of each record within `range` to `visit`, for as long as that returns true.
+   * @param equal the leading values, which the whole range shares
+   */
+  scan(range: TypedBounds, equal: Parts, visit: (key: Parts) => boolean): void {
+    const { isUnique, fields } = this.index;
+    if (isUnique) {
+      const keyStart = this.prefix.length + fields.length;
+      for (const { key, value } of this.#store.range(range)) {
+        if (value === SHARED) continue;
+        if (!visit(value === LONG ? (key as Parts).slice(keyStart) : (value as Parts))) return;
+      }
       return;
     }
-    // A `SHARED` entry is no record, so it must not count towards the limit.
-    for (const { key, value } of this.#store.range({ ...range, limit: undefined })) {
-      if (value !== SHARED)
-        yield value === LONG ? (key as Parts).slice(keyStart) : (value as Parts);
+    for (const rest of this.#store.keySuffixes(range, encodeKeyParts(this.#keyOf(equal)).length)) {
+      if (!visit(Array.isArray(rest) ? rest.slice(fields.length - equal.length) : [rest])) return;
     }
   }
 
-  #keyOf(values: Parts, key: Parts = []): Scalar[] {
-    return [...this.prefix, ...values, ...key];
+  #keyOf(values: Parts, key?: Parts): Scalar[] {
+    return joined(this.prefix, values, key);
   }
 }
 

@@ -1,137 +1,113 @@
 /**
  * Finds the expired records of one table in the index of their times, and has them deleted.
  *
- * A record whose handler throws stays at the front of that index. Trying it in every round would
- * flood a Raft log, and remembering each such record would take unbounded memory. So only the last
- * one is remembered, and divides the index in two. The records after it expire without delay. Those
- * up to it are tried in one pass for each period of the backoff, a slice at a time between the others.
+ * A record whose handler throws stays at the front of that index. Trying it four times a second would
+ * flood a Raft log, and remembering each such record would take unbounded memory. So only the last one
+ * is remembered, and divides the index in two. One task expires the records after it. Another tries
+ * those up to it again, and backs off for as long as any of them fails.
  */
-import { messageOf, type TimeSlice } from '@ds/internal';
-import type { TypedReader } from '../typed/reader.ts';
-import type { Table } from './definition.ts';
+import { messageOf } from '@ds/internal';
+import type { Scalar, Table } from './definition.ts';
 import { keyOf, type Row } from './fields.ts';
-import { Retry } from './retry.ts';
-import { SLICE, stepBudget } from './steps.ts';
-import type { UpkeepParts } from './upkeep.ts';
+import type { Between } from './interfaces.ts';
+import { areEqual } from './layout.ts';
+import { SLICE } from './steps.ts';
+import type { Task, TaskParts } from './upkeep.ts';
 import { TableView } from './view.ts';
 
-interface Slice {
-  /** Where the next slice begins, if there may be one. */
-  readonly next: Row | undefined;
-  /** The last record that could not expire. */
-  readonly failure: { readonly record: Row; readonly problem: string } | undefined;
-}
+/** The records of one step in a table without a handler. */
+const BATCH = 64;
 
 export class Expiry {
-  readonly #parts: UpkeepParts;
-  readonly #timeSlice: TimeSlice;
+  readonly #parts: TaskParts;
   readonly #name: string;
   readonly #table: Table;
-  readonly #hasHandler: boolean;
-  readonly #retry: Retry;
+  readonly #batch: number;
   #lastFailed: Row | undefined;
-  /** The pass over the failed records, while one runs. */
-  #pass: { after: Row | undefined; problem: string | undefined } | undefined;
+  #hasCheckedTimes = false;
 
-  constructor(
-    parts: UpkeepParts,
-    timeSlice: TimeSlice,
-    { name, table, hasHandler }: { name: string; table: Table; hasHandler: boolean },
-  ) {
+  constructor(parts: TaskParts, name: string, table: Table, hasHandler: boolean) {
     this.#parts = parts;
-    this.#timeSlice = timeSlice;
     this.#name = name;
     this.#table = table;
-    this.#hasHandler = hasHandler;
-    this.#retry = new Retry(parts);
+    // A handler that throws undoes its whole step.
+    this.#batch = hasHandler ? 1 : BATCH;
   }
 
-  /** Reports a record that is older than the option `expires`, and has a string in that field. */
-  checkTimes(store: TypedReader): void {
-    const { key, expires } = this.#table;
-    const view = new TableView(store, this.#name, this.#table);
-    const [record] = view.find({ [expires!]: { gte: '' } }, { limit: 1 });
-    if (record === undefined) return;
-    const shown = JSON.stringify(keyOf(this.#name, record, key));
-    this.#parts.report(
-      `records of '${this.#name}', such as ${shown}, have a string in ${expires}, and will never expire; put them again with a time in milliseconds`,
-    );
+  *dueTasks(): Generator<Task> {
+    const { expires, indexes } = this.#table;
+    const byTime = indexes.find(({ fields }) => areEqual(fields, [expires]))!;
+    if (!this.#view()?.isComplete(byTime)) return;
+    if (!this.#hasCheckedTimes) this.#checkTimes();
+
+    const now = this.#parts.clock.now();
+    const failed = this.#lastFailed;
+    const expireNew = async (): Promise<void> => {
+      this.#lastFailed = (await this.#expire(failed, now))?.record ?? this.#lastFailed;
+    };
+    const retry = async (): Promise<void> => {
+      const failure = await this.#expire(undefined, failed![expires!] as number);
+      if (failure === undefined && this.#lastFailed === failed) this.#lastFailed = undefined;
+      if (failure !== undefined)
+        throw new Error(`${this.#show(failure.record)} cannot expire: ${messageOf(failure.error)}`);
+    };
+    const hasNew = this.#find({ gte: -Infinity, lte: now }, failed, 1).length > 0;
+    if (hasNew) yield [`finding the expired records of the table '${this.#name}'`, expireNew];
+    if (failed) yield [`the expiry of '${this.#name}'`, retry];
   }
 
-  /** Expires a slice of the due records, and returns whether there may be more. */
-  async advance(): Promise<boolean> {
-    const { next, failure } = await this.#expireSlice(this.#lastFailed, this.#parts.clock.now());
-    if (failure !== undefined) {
-      if (this.#lastFailed === undefined) this.#retry.onFailure(failure.problem);
-      else if (this.#pass !== undefined) this.#pass.problem ??= failure.problem;
-      this.#lastFailed = failure.record;
+  /** Expires the records after `start` that are due at `time`. Resolves with the last failure. */
+  async #expire(
+    start: Row | undefined,
+    time: number,
+  ): Promise<{ record: Row; error: unknown } | undefined> {
+    const { run, mayContinue } = this.#parts;
+    const identityOf = (record: Row): Row =>
+      Object.fromEntries(this.#table.key.map((field) => [field, record[field]]));
+    let lastFailure: { record: Row; error: unknown } | undefined;
+    for (let after = start; await mayContinue();) {
+      const due = this.#find({ gte: -Infinity, lte: time }, after, SLICE);
+      if (due.length === 0) break;
+      after = due.at(-1);
+
+      const steps: Promise<typeof lastFailure>[] = [];
+      for (let at = 0; at < due.length && (await mayContinue()); at += this.#batch) {
+        const records = due.slice(at, at + this.#batch);
+        const step = run(['expire', this.#name, records.map(identityOf)]);
+        steps.push(
+          step.then(
+            () => undefined,
+            (error) => ({ record: records.at(-1)!, error }),
+          ),
+        );
+      }
+      lastFailure = (await Promise.all(steps)).findLast(Boolean) ?? lastFailure;
     }
-    const isPassRunning = await this.#advancePass();
-    return next !== undefined || isPassRunning;
+    return lastFailure;
   }
 
-  /** Returns whether the pass has more to do. */
-  async #advancePass(): Promise<boolean> {
-    if (this.#lastFailed === undefined || !this.#retry.isDue) return false;
-    const pass = (this.#pass ??= { after: undefined, problem: undefined });
-    const lastTime = this.#lastFailed[this.#table.expires!] as number;
-    const { next, failure } = await this.#expireSlice(pass.after, lastTime);
-    pass.after = next;
-    pass.problem ??= failure?.problem;
-    if (next !== undefined) return true;
-
-    this.#pass = undefined;
-    if (pass.problem !== undefined) this.#retry.onFailure(pass.problem);
-    else {
-      this.#retry.onSuccess();
-      this.#lastFailed = undefined;
+  /** A put refuses a date as text, but a record that is older than the option `expires` may have one. */
+  #checkTimes(): void {
+    this.#hasCheckedTimes = true;
+    for (const record of this.#find({ gte: '' }, undefined, 1)) {
+      this.#parts.report(
+        `${this.#show(record)} has a string in ${this.#table.expires}, so it will never expire; put each such record again with a time in milliseconds`,
+      );
     }
-    return false;
   }
 
-  async #expireSlice(after: Row | undefined, upToTime: number): Promise<Slice> {
-    const name = this.#name;
+  #find(bounds: Between<Scalar>, after: Row | undefined, limit: number): Row[] {
+    const where = { [this.#table.expires!]: bounds };
+    return this.#view()?.find(where, { after: after as never, limit }) ?? [];
+  }
+
+  /** A view that shows expired records. */
+  #view(): TableView | undefined {
     const store = this.#parts.state();
-    const { due, isFull } = store ? this.#due(store, after, upToTime) : { due: [], isFull: false };
-
-    // A handler that throws undoes its whole step, so each record that has one gets its own.
-    const groups = this.#hasHandler || due.length === 0 ? due.map((record) => [record]) : [due];
-    const steps: Promise<Slice['failure']>[] = [];
-    for (const records of groups) {
-      const turn = this.#timeSlice.due();
-      if (turn !== undefined) await turn;
-      const keys = records.map((record) => this.#identityOf(record));
-      const record = records.at(-1)!;
-      const failed = (error: unknown): Slice['failure'] => {
-        const key = JSON.stringify(keyOf(name, record, this.#table.key));
-        return {
-          record,
-          problem: `the record ${key} of '${name}' cannot expire: ${messageOf(error)}`,
-        };
-      };
-      steps.push(this.#parts.run(['expire', name, keys]).then(() => undefined, failed));
-    }
-    const failure = (await Promise.all(steps)).findLast((each) => each !== undefined);
-    return { next: isFull ? due.at(-1) : undefined, failure };
+    return store && new TableView(store, this.#name, this.#table);
   }
 
-  #due(
-    store: TypedReader,
-    after: Row | undefined,
-    upToTime: number,
-  ): { due: Row[]; isFull: boolean } {
-    const { key, expires } = this.#table;
-    const where = { [expires!]: { gte: Number.NEGATIVE_INFINITY, lte: upToTime } };
-    const view = new TableView(store, this.#name, this.#table);
-    const records = view.find(where, { limit: SLICE, after: after as never });
-    const isFullWith = stepBudget();
-    const last = records.findIndex((record) => isFullWith(keyOf(this.#name, record, key)));
-    return last < 0
-      ? { due: records, isFull: false }
-      : { due: records.slice(0, last + 1), isFull: true };
-  }
-
-  #identityOf(record: Row): Row {
-    return Object.fromEntries(this.#table.key.map((field) => [field, record[field]]));
+  #show(record: Row): string {
+    return `the record ${JSON.stringify(keyOf(this.#name, record, this.#table.key))} of '${this.#name}'`;
   }
 }

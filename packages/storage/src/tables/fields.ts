@@ -6,6 +6,7 @@ import type { KeyPart } from '../typed/keys.ts';
 import type { Scalar } from './definition.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
+export type Parts = readonly Scalar[];
 
 /** A part of a key that follows every scalar. */
 export const LAST: KeyPart = /* @__PURE__ */ new Uint8Array(0);
@@ -29,6 +30,16 @@ export function keyOf(table: string, record: Row, fields: readonly string[]): Sc
   if (!key.includes(null)) return key;
   const message = `${table}.${fields[key.indexOf(null)]} is in the key, so it must not be missing or null`;
   throw new StorageError('STORAGE_INVALID_KEY', message);
+}
+
+/** `[...prefix, ...first, ...second]`, at a third of the cost. */
+export function joined(prefix: Parts, first: Parts, second?: Parts): Scalar[] {
+  const key = new Array<Scalar>(prefix.length + first.length + (second?.length ?? 0));
+  let at = 0;
+  for (const part of prefix) key[at++] = part;
+  for (const part of first) key[at++] = part;
+  if (second !== undefined) for (const part of second) key[at++] = part;
+  return key;
 }
 
 export function compareKeys(one: readonly KeyPart[], other: readonly KeyPart[]): number {

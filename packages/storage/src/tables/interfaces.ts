@@ -71,7 +71,7 @@ export interface TablesOptions<T extends Tables> {
    * may put it back with a later time or none. If it throws, the record stays, and is tried again.
    * In a table without a handler, a record is absent as soon as its time has come.
    */
-  readonly onExpire?:
-    | { readonly [N in keyof T]?: (db: TableWriters<T>, record: RowOf<T[N]>) => void }
-    | undefined;
+  readonly onExpire?: {
+    readonly [N in keyof T]?: (db: TableWriters<T>, record: RowOf<T[N]>) => void;
+  };
 }

@@ -6,9 +6,8 @@
  * of a page is a cursor that stays valid when a deploy changes the indexes.
  */
 import { anything, argument, checkOptions, flag, integer, name, plainObject } from '@ds/internal';
-import type { KeyPart } from '../typed/keys.ts';
+import type { KeyPart, TypedBounds } from '../typed/keys.ts';
 import type { Scalar, Table } from './definition.ts';
-import type { EntryRange } from './entries.ts';
 import { compareKeys, LAST, type Row, valuesOf } from './fields.ts';
 import type { Between, FindOptions } from './interfaces.ts';
 import type { IndexDefinition } from './layout.ts';
@@ -101,10 +100,10 @@ function missingIndexError(
  * @param pageBound where the previous page has ended
  */
 export function rangeOf(
-  { values, bounds, reverse, limit }: Query,
+  { values, bounds, reverse }: Query,
   prefix: readonly Scalar[],
   pageBound: readonly KeyPart[] | undefined,
-): EntryRange {
+): TypedBounds {
   const equal = [...prefix, ...values];
   const lower: (readonly KeyPart[])[] = [bounds ? [...equal, null, LAST] : equal];
   const upper: (readonly KeyPart[])[] = [[...equal, LAST]];
@@ -116,5 +115,5 @@ export function rangeOf(
 
   const gte = lower.reduce((one, other) => (compareKeys(one, other) > 0 ? one : other));
   const lt = upper.reduce((one, other) => (compareKeys(one, other) < 0 ? one : other));
-  return { gte, lt, reverse, limit };
+  return { gte, lt, reverse };
 }

@@ -7,9 +7,8 @@
  */
 import { arrayOf, flag, isPlainObject, messageOf, name, requireSync, text } from '@ds/internal';
 import type { TypedTransaction } from '../typed/reader.ts';
-import type { Scalar } from './definition.ts';
 import { IndexEntries } from './entries.ts';
-import { keyOf, type Row, valuesOf } from './fields.ts';
+import { keyOf, type Parts, type Row, valuesOf } from './fields.ts';
 import {
   DECLARATIONS_KEY,
   type DeclaredTable,
@@ -21,8 +20,6 @@ import {
 } from './layout.ts';
 import type { TableSet } from './table-set.ts';
 import { TableView } from './view.ts';
-
-type Parts = readonly Scalar[];
 
 export type TableStep =
   | readonly [kind: 'declare', member: string, tables: readonly DeclaredTable[]]
@@ -46,21 +43,8 @@ export interface BuildResult {
   readonly duplicates: readonly (readonly [Parts, Parts])[];
 }
 
-/** The most records or entries of one step. */
+/** The most records or entries of one step. With the longest keys, they still fit a Raft log's entry. */
 export const SLICE = 128;
-/** A step ends once its keys have this many characters, so that it fits an entry of a Raft log. */
-const SLICE_CHARACTERS = 32 * 1024;
-
-/** Returns a function that counts the parts of a key, and says whether the step is full with it. */
-export function stepBudget(): (parts: readonly unknown[]) => boolean {
-  let keys = 0;
-  let characters = 0;
-  return (parts) => {
-    keys += 1;
-    for (const part of parts) characters += typeof part === 'string' ? part.length : 8;
-    return keys === SLICE || characters >= SLICE_CHARACTERS;
-  };
-}
 
 /** @throws {TypeError} if `step` is none, as any client of a Raft group can propose it */
 export function runStep(
@@ -68,12 +52,12 @@ export function runStep(
   store: TypedTransaction,
   step: TableStep,
   context: StepContext,
-): BuildResult | null {
+): BuildResult | boolean | null {
   if (!isStep(step)) throw new TypeError('this is no step of the upkeep of tables');
   if (step[0] === 'build') return build(store, step[1], step[2]);
+  if (step[0] === 'drop') return drop(store, step[1]);
   if (step[0] === 'declare') declare(store, step[1], step[2], context.members());
   else if (step[0] === 'expire') expire(set, store, step[1], step[2], context.now);
-  else if (step[0] === 'drop') drop(store, step[1]);
   else reconcile(store, step[1], context.members());
   return null;
 }
@@ -107,24 +91,20 @@ function build(store: TypedTransaction, table: string, number: number): BuildRes
 
   const entries = new IndexEntries(store, table, index);
   const duplicates: [Parts, Parts][] = [];
-  const isFullWith = stepBudget();
   const prefix = [null, table, RECORDS];
   let { lastKey, records } = index.build;
-  let isComplete = true;
-  for (const { value } of store.range({ prefix, gt: [...prefix, ...lastKey] })) {
+  for (const { value } of store.range({ prefix, gt: [...prefix, ...lastKey], limit: SLICE })) {
     lastKey = keyOf(table, value as Row, layout.key);
     records += 1;
     try {
-      const values = valuesOf(table, value as Row, index.fields);
-      const other = entries.addBesideHolders(values, lastKey);
+      const other = entries.addBesideHolders(valuesOf(table, value as Row, index.fields), lastKey);
       if (other !== undefined) duplicates.push([other, lastKey]);
-      isComplete = !isFullWith([...values, ...lastKey]);
     } catch (cause) {
       throw new Error(`at the record ${JSON.stringify(lastKey)}: ${messageOf(cause)}`, { cause });
     }
-    if (!isComplete) break;
   }
 
+  const isComplete = records - index.build.records < SLICE;
   const { build: _, ...complete } = index;
   const next = isComplete ? complete : { ...complete, build: { lastKey, records } };
   const indexes = layout.indexes.map((each) => (each === index ? next : each));
@@ -132,21 +112,17 @@ function build(store: TypedTransaction, table: string, number: number): BuildRes
   return { records, isComplete, duplicates };
 }
 
-/** Deletes the next entries of a removed index or, if it has none, forgets it. */
-function drop(store: TypedTransaction, table: string): void {
+/** Deletes the next entries of a removed index, or else forgets it. Returns whether there was one. */
+function drop(store: TypedTransaction, table: string): boolean {
   const layout = readLayout(store, table);
   const [number, ...dropped] = layout?.dropped ?? [];
-  if (number === undefined) return;
+  if (number === undefined) return false;
 
-  const entries: Parts[] = [];
-  const isFullWith = stepBudget();
-  for (const entry of store.keys({ prefix: [null, table, number] })) {
-    entries.push(entry as Parts);
-    if (isFullWith(entry as Parts)) break;
-  }
-  // The layout is written in a step of its own, because a full disk accepts only deletions.
+  const entries = [...store.keys({ prefix: [null, table, number], limit: SLICE })];
   for (const entry of entries) store.delete(entry);
+  // The layout is written in a step of its own, because a full disk accepts only deletions.
   if (entries.length === 0) store.put([null, table], { ...layout, dropped });
+  return true;
 }
 
 /** Deletes those of the records that are still due, and runs the table's handler for each. */

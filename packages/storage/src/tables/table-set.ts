@@ -1,10 +1,10 @@
 /** The tables of one program: all that `openTables` and a Raft member need to keep them in a store. */
 import type { StorageError } from '../errors.ts';
 import type { TypedReader, TypedTransaction } from '../typed/reader.ts';
-import type { Table, Tables } from './definition.ts';
-import type { TablesOptions } from './interfaces.ts';
+import type { Table } from './definition.ts';
 import type { DeclaredTable } from './layout.ts';
-import { type BuildResult, runStep, type StepContext, type TableStep } from './steps.ts';
+import type { CheckedTables } from './options.ts';
+import { runStep, type StepContext, type TableStep } from './steps.ts';
 import { Upkeep, type UpkeepParts } from './upkeep.ts';
 import { readOwnLayout, TableView } from './view.ts';
 
@@ -20,7 +20,7 @@ export class TableSet {
   /** What this program stores as its declaration. */
   readonly declared: readonly DeclaredTable[];
 
-  constructor(who: string, { tables, onExpire = {} }: TablesOptions<Tables>) {
+  constructor(who: string, { tables, onExpire = {} }: CheckedTables) {
     this.tables = new Map(Object.entries(tables));
     this.handlers = new Map(Object.entries(onExpire) as [string, Handler][]);
     for (const name of RESERVED_NAMES) {
@@ -67,7 +67,7 @@ export class TableSet {
   }
 
   /** If it throws, the transaction must be discarded. */
-  runStep(store: TypedTransaction, step: TableStep, context: StepContext): BuildResult | null {
+  runStep(store: TypedTransaction, step: TableStep, context: StepContext): unknown {
     return runStep(this, store, step, context);
   }
 
