@@ -1,0 +1,7 @@
+// @boundaries-ignore one suite for all engines of the repository
+import { describeTables } from '../../../sim/test/engine-suites/tables.ts';
+import { openBtree } from '../../src/index.ts';
+import { seedsFrom } from '../seeds.ts';
+import { TINY } from '../tiny.ts';
+
+describeTables((options) => openBtree('d', { ...TINY, ...options }), seedsFrom(1, 100));
