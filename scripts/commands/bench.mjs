@@ -1,5 +1,5 @@
 // `npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]`: measures a package against its peers.
-// `npm run bench -- --write [PACKAGE…] [--saved]` rewrites the figures in the docs from new runs.
+// `npm run bench -- --write [PACKAGE… | PAGE.md…] [--saved]` rewrites the figures in the docs.
 //
 // The peers are installed here and only here, into apps/bench/peers/node_modules: neither the demo
 // nor the tests ever download them.
@@ -22,7 +22,7 @@ export async function run([name, ...args]) {
   if (!isWrite && !known.includes(name)) {
     const usage =
       'usage: npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]\n' +
-      '       npm run bench -- --write [PACKAGE…] [--saved]';
+      '       npm run bench -- --write [PACKAGE… | PAGE.md…] [--saved]';
     const wrong = !name || name.startsWith('-') ? '' : `There is no bench named '${name}'.\n`;
     throw new Stop(`${wrong}${usage}\nPackages with a bench: ${known.sort().join(', ')}.`);
   }

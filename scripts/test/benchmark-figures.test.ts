@@ -2,7 +2,12 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { argumentsOf, figuresIn, withFigures } from '../../apps/bench/src/pages/blocks.ts';
+import {
+  argumentsOf,
+  figuresIn,
+  withEmptyFigures,
+  withFigures,
+} from '../../apps/bench/src/pages/blocks.ts';
 import { figuresOf, ratiosIn } from '../../apps/bench/src/pages/figures.ts';
 import { currentReadmes } from '../../apps/bench/src/pages/headlines.ts';
 import { ROOT } from '../setup/workspace.mjs';
@@ -84,6 +89,13 @@ describe('a block of figures', () => {
   it('lists the output of an alternative mode by its paths', () => {
     const output = { small: { ms: 0.12345 }, note: 'text' };
     expect(figuresOf({ ...run, output }, /./)).toContain('| small: ms | 0.123 |\n| note | text |');
+  });
+
+  it('can be made of each command on a new page', () => {
+    const page = withEmptyFigures('# A\n\n```sh\nnpm run bench -- a --b\n```\n\nText.\n');
+    expect(figuresIn(withFigures(page, ['table']))).toMatchObject([
+      { command: 'a --b', body: 'table' },
+    ]);
   });
 
   it('is refused if no row matches', () => {

@@ -46,6 +46,11 @@ export function withFigures(page: string, bodies: readonly string[]): string {
   return page.replace(FIGURES, (_, start: string) => `${start}\n${bodies[next++]}\n\n`);
 }
 
+/** Makes a block of each command on a page that has none yet. */
+export function withEmptyFigures(page: string): string {
+  return page.replace(/```sh\nnpm run bench -- .+\n```\n/g, '<!-- figures -->\n$&<!-- end -->\n');
+}
+
 export function withHeadlines(readme: string, body: string): string {
   if (!HEADLINES.test(readme)) throw new Error('the README has no <!-- headlines --> block');
   return readme.replace(HEADLINES, () => `\n${body}\n\n`);

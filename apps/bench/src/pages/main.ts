@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- --write [PACKAGE…] [--saved]`: runs the commands on the pages of those packages,
- * or of all, and rewrites their tables and the headlines of the READMEs.
+ * `npm run bench -- --write [PACKAGE… | PAGE.md…] [--saved]`: runs the commands on the pages of those
+ * packages, or of all, and rewrites their tables and the headlines of the READMEs. A page that is named
+ * by its path, and has no figures yet, gets them below each of its commands.
  *
  * Each run is saved in .ds/bench. `--saved` takes a command's saved run if there is one, which
  * resumes after an interruption, or applies a changed pattern of rows.
@@ -10,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { machine } from '../machine.ts';
 import { runProgram } from '../rounds.ts';
-import { argumentsOf, figuresIn, withFigures } from './blocks.ts';
+import { argumentsOf, figuresIn, withEmptyFigures, withFigures } from './blocks.ts';
 import { figuresOf, type Run } from './figures.ts';
 import { currentReadmes } from './headlines.ts';
 
@@ -25,16 +26,18 @@ const read = (path: string): string => readFileSync(path, 'utf8');
 const runs = new Map<string, Promise<Run>>();
 
 for (const path of (names.length > 0 ? names : ['*']).flatMap(pagesOf)) {
+  const page = figuresIn(read(path)).length > 0 ? read(path) : withEmptyFigures(read(path));
   const bodies: string[] = [];
-  for (const { command, rows } of figuresIn(read(path))) {
+  for (const { command, rows } of figuresIn(page)) {
     bodies.push(figuresOf(await runs.getOrInsertComputed(command, runOf), rows));
   }
-  writeFileSync(path, withFigures(read(path), bodies));
+  writeFileSync(path, withFigures(page, bodies));
   console.error(`✓ ${path}`);
 }
 for (const [path, readme] of currentReadmes(read)) writeFileSync(path, readme);
 
 function pagesOf(name: string): string[] {
+  if (name.endsWith('.md')) return [name];
   const pages = globSync(`{packages,apps}/${name}/docs/*.md`).filter(
     (path) => figuresIn(read(path)).length > 0,
   );
