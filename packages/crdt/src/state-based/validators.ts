@@ -46,20 +46,17 @@ export function storedKey<Name extends Key>(value: Name): Name {
   return value;
 }
 
-/** Like {@link storedKey}, for a value. Copies the value only if it contains a lone surrogate. */
+/** Like {@link storedKey}, for a value. Copies the value only if it contains a lone surrogate or bytes. */
 export function storedValue<Value extends Plain>(value: Value): Value {
-  return isPlain(value, 0, true)
-    ? value
-    : (toWellFormed(argument('a value', value, plain)) as Value);
+  return isPlain(value, 0, true) ? value : (storedCopy(argument('a value', value, plain)) as Value);
 }
 
-function toWellFormed(value: Plain): Plain {
+function storedCopy(value: Plain): Plain {
   if (typeof value === 'string') return value.toWellFormed();
-  if (Array.isArray(value)) return value.map(toWellFormed);
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  if (Array.isArray(value)) return value.map(storedCopy);
   // An entry is an array, so this covers the property names too.
-  return isPlainObject(value)
-    ? Object.fromEntries(toWellFormed(Object.entries(value)) as [])
-    : value;
+  return isPlainObject(value) ? Object.fromEntries(storedCopy(Object.entries(value)) as []) : value;
 }
 
 export function isKey(value: unknown): boolean {
@@ -71,12 +68,13 @@ export function isKey(value: unknown): boolean {
   );
 }
 
-/** With `wellFormed`, no string or property name may contain a lone surrogate. */
-function isPlain(value: unknown, depth: number, wellFormed?: boolean): boolean {
-  if (wellFormed && typeof value === 'string') return value.isWellFormed();
-  if (isKey(value) || value instanceof Uint8Array) return true;
+/** With `needsNoCopy`, no string or property name may contain a lone surrogate. */
+function isPlain(value: unknown, depth: number, needsNoCopy?: boolean): boolean {
+  if (needsNoCopy && typeof value === 'string') return value.isWellFormed();
+  if (isKey(value)) return true;
+  if (value instanceof Uint8Array) return !needsNoCopy;
   if (depth > 64) return false;
-  const accepts = (item: unknown): boolean => isPlain(item, depth + 1, wellFormed);
+  const accepts = (item: unknown): boolean => isPlain(item, depth + 1, needsNoCopy);
   if (Array.isArray(value)) return value.every(accepts);
   return (
     isPlainObject(value) &&

@@ -98,7 +98,7 @@ function readResult(bytes: Uint8Array): CoordinationResult {
     case DONE:
       return { status: 'ok', number, found: readFound(reader.bytes(reader.remaining)) };
     case OWN:
-      return { status: 'ok', number, result: bytes.slice(bytes.length - reader.remaining) };
+      return { status: 'ok', number, result: new Uint8Array(reader.bytes(reader.remaining)) };
     case CONFLICT: {
       const operation = reader.integer();
       if (reader.remaining === 0) return { status: 'conflict', number, operation };

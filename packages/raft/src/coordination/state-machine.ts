@@ -183,8 +183,10 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
       ...(options.isDeletion && { isDeletion: options.isDeletion }),
     });
     const secondAllowance = options.secondAllowance && {
-      prefix: bytesOf('secondAllowance.prefix', options.secondAllowance.prefix).slice(),
-      enabledBy: bytesOf('secondAllowance.enabledBy', options.secondAllowance.enabledBy).slice(),
+      prefix: new Uint8Array(bytesOf('secondAllowance.prefix', options.secondAllowance.prefix)),
+      enabledBy: new Uint8Array(
+        bytesOf('secondAllowance.enabledBy', options.secondAllowance.enabledBy),
+      ),
     };
     this.#map = new CoordinationMap({
       maxLeases,

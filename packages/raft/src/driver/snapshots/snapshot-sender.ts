@@ -212,14 +212,14 @@ function end(chunk: Chunk): number {
 }
 
 /** Splits buffers of any size into chunks of at most `maxBytes`, and marks the last. */
-function* cut(chunks: Iterable<Uint8Array>, maxBytes: number): Generator<Chunk, undefined> {
+export function* cut(chunks: Iterable<Uint8Array>, maxBytes: number): Generator<Chunk, undefined> {
   let held: { offset: number; data: Uint8Array } | undefined;
   let offset = 0;
   for (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += maxBytes) {
       if (held !== undefined) yield { ...held, last: false };
       // Copy, because the state machine may reuse its buffer while the chunk is in the window.
-      held = { offset, data: chunk.slice(at, at + maxBytes) };
+      held = { offset, data: new Uint8Array(chunk.subarray(at, at + maxBytes)) };
       offset += held.data.length;
     }
   }
