@@ -66,3 +66,8 @@ it.each(['localhost', '127.0.0.1:1', 'tls://localhost:1/', 'nats://[::1]:1'])(
   'accepts the address %s',
   (servers) => expect(resolveOptions({ ...valid(), servers }).servers).toEqual([servers]),
 );
+
+it('an undefined accept is refused, because it would admit every node', () => {
+  const options = { ...valid(), accept: undefined as never };
+  expect(() => resolveOptions(options)).toThrow('accept is undefined');
+});
