@@ -16,6 +16,7 @@ import { type Cells, lineEnds, SCHEMAS } from './table-commands.ts';
 import { TableEditor } from './table-editor.ts';
 
 interface Place {
+  /** `¶` separates the paragraphs of a cell that can have several. */
   value: string;
   /** The word that the colleague has typed here. */
   typed?: string;
@@ -26,7 +27,9 @@ type Grid = Place[][];
 const NAMES = ['Ink', 'Pencil', 'Eraser', 'Glue', 'Notebook', 'Ruler'];
 const HEADINGS = ['Item', 'North', 'South', 'East', 'West'];
 
-const anyValue = (choose: Choices): Place => ({ value: choose.of(['', '', 'yes', 'yes', 'no']) });
+const anyValue = (choose: Choices): Place => ({
+  value: choose.of(['', '', 'yes', 'yes', 'no', 'up¶down']),
+});
 const anyRow = (choose: Choices, grid: Grid): number => 1 + choose.upTo(grid.length - 2);
 const anyColumn = (choose: Choices, grid: Grid): number => 1 + choose.upTo(grid[0]!.length - 2);
 
@@ -143,7 +146,10 @@ export async function runReplacingEdit(seed: number): Promise<Record<string, num
   syncAll([document, typist!.document]);
 
   const typing = typist!.editor.state.tr;
-  const ends = lineEnds(typing.doc);
+  const ends = lineEnds(typing.doc).filter((end) => {
+    const $end = typing.doc.resolve(end);
+    return $end.depth < 4 || $end.indexAfter(-1) === $end.node(-1).childCount;
+  });
   const places = grid.flat();
   for (const [nth, place] of [...places.entries()].reverse()) {
     // A row's number is a unique text too, and takes the typing along when it passes to another row.
@@ -174,7 +180,9 @@ export async function runReplacingEdit(seed: number): Promise<Record<string, num
   )
     .map((row) => row.filter(({ textContent }) => !orphans.delete(textContent)).map(placeOf))
     .filter((row) => row.length > 0);
-  const expected = grid.map((row) => row.map(({ value, typed = '' }) => ({ value, typed })));
+  const expected = grid.map((row) =>
+    row.map(({ value, typed = '' }) => ({ value: value.replace('¶', ''), typed })),
+  );
   deepStrictEqual([shown, orphans.size], [expected, 0], `${story}${editor.doc}`);
   return { [name]: 1 };
 }
@@ -221,8 +229,10 @@ function textOf(schema: Schema, { value }: Place): Node[] {
 function tableOf(schema: Schema, grid: Grid, hasHeader: boolean): Node {
   const nodes = new Map<string, Node>();
   const cellOf = (place: Place, type: string): Node => {
-    const text = textOf(schema, place);
-    const inner = schema.nodes[type]!.isTextblock ? text : schema.node('p', null, text);
+    const lines = place.value
+      .split('¶')
+      .map((value) => schema.node('p', null, textOf(schema, { value })));
+    const inner = schema.nodes[type]!.isTextblock ? textOf(schema, place) : lines;
     return nodes.getOrInsert(`${type} ${place.value}`, schema.node(type, null, inner));
   };
   const rows = grid.map((row, nth) => {
@@ -238,5 +248,5 @@ function tableOf(schema: Schema, grid: Grid, hasHeader: boolean): Node {
 
 function placeOf({ textContent }: Node): Place {
   const typed = wordsIn(textContent).join('');
-  return { value: textContent.replace(typed, ''), typed };
+  return { value: textContent.replace(typed, '').replace('¶', ''), typed };
 }

@@ -271,11 +271,19 @@ describe.each([[[1, 2]], [[2, 1]]])('between the replicas %j', (replicas) => {
     expect(shown()).toEqual({});
   });
 
-  it('typing stays with its text if an import renumbers the rows', async () => {
-    const [ann, ben] = await open(replicas, '1 Ink | 2 Pen');
-    ann.document.change(({ body }) => importContent(body, pageOf('1 Nib | 2 Ink | 3 Pen')));
+  it.each([
+    ['renumbers the rows', '1 Ink | 2 Pen', '1 Nib | 2 Ink | 3 Pen'],
+    ['also replaces most names', '1 Ink | 2 Pen | 3 Cap', '1 Pen | 2 Gum | 3 Nib'],
+    [
+      'adds a row to repeated values',
+      'a Ink | b Pen | a Pen | b Ink',
+      'a a | a Ink | b Pen | a Pen | b Ink',
+    ],
+  ])('typing stays with its text if an import %s', async (_, before, after) => {
+    const [ann, ben] = await open(replicas, before);
+    ann.document.change(({ body }) => importContent(body, pageOf(after)));
     ben.at(1, 1, 'cil');
-    expect(merged(ann, ben)).toBe('1 Nib | 2 Ink | 3 Pencil');
+    expect(merged(ann, ben)).toBe(after.replace('Pen', 'Pencil'));
   });
 
   it('rows keep their order if one is added while the columns are moved', async () => {

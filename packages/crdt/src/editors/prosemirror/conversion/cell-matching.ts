@@ -3,14 +3,14 @@
  * compares a blank or repeated value only with that of the same cell.
  *
  * A cell that no step has replaced is the same cell. Any other is the one where its row and its column
- * meet. Those are known by the steps, then by *clues*, and last by their order. A clue is a leaf that was
- * reused or has a unique text, and so leads from one old cell to one new cell.
+ * meet. Those are known by the steps, then by *clues*, and last by their order. A clue is the first leaf of a
+ * cell that was reused or has a unique text, and so leads from that cell to a new one.
  *
  * Clues can disagree. A column goes where most of its clues lead. For a row, those in *key columns* count
- * first: the columns in which most cells have a clue, such as names. Elsewhere a value may be unique by
- * chance. A row's number and its name may still lead to different rows, and the more similar one wins.
+ * first. Such a column has a clue in most cells, or no blank or repeated value, like one of names. Elsewhere
+ * a value may be unique by chance. If a row's number and its name disagree, the more similar row wins.
  *
- * Cost: the number of cells that the change spans, times the width of a row.
+ * Cost: linear in the cells that the change spans, for each way in which their clues disagree.
  */
 
 import { measure } from '../tables/table-geometry.ts';
@@ -60,16 +60,13 @@ export function matchCells(
     cell && mapped(retained, cell.row);
   const unpasted = texts.filter(([{ cell }]) => keptRowOf(oldCells.get(cell)) === undefined);
   const matched = old.flatMap((leaf) => pairOf(leaf, leaf.tokens[0]?.twin?.block));
-  const clues = [...matched, ...unpasted].flatMap(cellsAround);
+  const clues = firstBy([...matched, ...unpasted].flatMap(cellsAround), ([cell]) => cell);
   const kept = before.flatMap((a) => pairOf(a, newCells.get(mapped(retained, a.block.position))));
 
   const byColumns = Map.groupBy(clues, ([a, b]) => `${a.column} ${b.column}`);
   const votes = [...byColumns.values()].sort((a, b) => b.length - a.length);
   const columns = pairAlong('column', before, after, [...kept, ...votes.flat()]);
-  const heights = Map.groupBy(before, ({ column }) => column);
-  const keys = votes
-    .filter((same) => 2 * same.length > Number(heights.get(same[0]?.[0].column as string)?.length))
-    .flat();
+  const keys = inKeyColumns(votes, before, after);
 
   const crossings = new Map(after.map((cell) => [`${cell.row} ${cell.column}`, cell]));
   const cellIn = (row: unknown, { column }: Cell): Cell | undefined =>
@@ -124,10 +121,32 @@ function pairOf<T>(old: T | undefined, now: T | undefined): Pair<T>[] {
   return old && now ? [[old, now]] : [];
 }
 
+function firstBy<T>(elements: readonly T[], keyOf: (element: T) => unknown): T[] {
+  return Array.from(Map.groupBy(elements, keyOf).values(), ([first]) => first as T);
+}
+
+/** @param votes the clues, grouped by the two columns that they join */
+function inKeyColumns(
+  votes: readonly Pair<Cell>[][],
+  old: readonly Cell[],
+  now: readonly Cell[],
+): Pair<Cell>[] {
+  const columns = [old, now].map((cells) => Map.groupBy(cells, ({ column }) => column));
+  const areDistinct = (cells: readonly Cell[]): boolean =>
+    new Set(['', ...cells.map(({ block }) => block.node.textContent)]).size > cells.length;
+  return votes.flatMap((clues) => {
+    const both = (clues[0] as Pair<Cell>).map(
+      ({ column }, side) => columns[side]?.get(column) ?? [],
+    );
+    return both.some((cells) => 2 * clues.length > cells.length) || both.every(areDistinct)
+      ? clues
+      : [];
+  });
+}
+
 /** A row of repeated values may still be unique as a whole. Returns a clue for each such row. */
 function uniqueRows(old: readonly Cell[], now: readonly Cell[]): Pair<Cell>[] {
-  const firstOfEach = (cells: readonly Cell[]): Cell[] =>
-    cells.filter(({ row }, nth) => row !== cells[nth - 1]?.row);
+  const firstOfEach = (cells: readonly Cell[]): Cell[] => firstBy(cells, ({ row }) => row);
   return pairsByKey(firstOfEach(old), firstOfEach(now), 'one', ({ block: { parent } }) => {
     return (
       parent?.node.textContent && parent.node.children.map((cell) => cell.textContent).join('\n')
@@ -142,7 +161,7 @@ function mostSimilarFirst(
   cellIn: (newRow: number, cell: Cell) => Cell | undefined,
 ): Pair<Cell>[] {
   const rows = Map.groupBy(old, ({ row }) => row);
-  const rated = clues.map((clue) => {
+  const rated = firstBy(clues, ([a, b]) => `${a.row} ${b.row}`).map((clue) => {
     const equal = (rows.get(clue[0].row) ?? []).filter((cell) =>
       cellIn(clue[1].row, cell)?.block.node.content.eq(cell.block.node.content),
     );

@@ -11,13 +11,14 @@
  * 3. The cells of tables (cell-matching.ts). From here on, a cell is compared only with the same cell.
  * 4. Within each *gap* between those matches: leaves whose first and last words are unique, as after a
  *    correction, and then leaves that were replaced by as many, in order.
- * 5. The remaining leaves with equal text, and the equal start and end of each gap. This saves writing
+ * 5. The remaining leaves with equal text, and the equal start and end of what is left. This saves writing
  *    them again. It moves a leaf only with its node or its cell.
  * 6. Containers, by their position or their children.
  *
  * Invariant: apart from moved leaves, twin tokens are in the same order in both documents.
  */
 
+import { longestIncreasing } from '../../../document/fields/longest-increasing.ts';
 import { OPEN } from '../sequence/sequence.ts';
 import { type CellMatch, isCell, matchCells, type Pair, pairsByKey } from './cell-matching.ts';
 import { type FlatBlock, mapped, type Retained, type Token } from './changed-blocks.ts';
@@ -35,8 +36,7 @@ export function match(
 
   matchByPosition(oldTokens, newTokens, retained);
   const cells = matchReplacedLeaves(old, now, retained);
-  const newGaps = tokensByGap(newTokens);
-  for (const [gap, tokens] of tokensByGap(oldTokens)) matchEnds(tokens, newGaps.get(gap) ?? []);
+  matchStretches(stretchesOf(oldTokens), stretchesOf(newTokens));
 
   for (const block of now) followText(block);
   // A leaf is the twin of the one whose `OPEN` it has.
@@ -110,15 +110,35 @@ function isAlike(a: Token, b: Token): boolean {
   );
 }
 
-/** Returns the unmatched tokens by their gap: the number of matched tokens that stay before them. */
-function tokensByGap(tokens: readonly Token[]): Map<unknown, Token[]> {
+/**
+ * Cuts the unmatched tokens into stretches, each within one gap and one cell, and named after those. If a
+ * stretch kept the start of one cell and the end of another, the typing in all cells between would meet.
+ */
+function stretchesOf(tokens: readonly Token[]): Map<string, Token[]> {
   let gap = 0;
-  const gaps = Map.groupBy(tokens, ({ twin, block }) => {
-    if (twin && !block.isMoved) gap += 1;
-    return twin ? undefined : gap;
+  let lastCell: number | undefined;
+  const stretches = Map.groupBy(tokens, ({ twin, block: { isMoved, cell } }) => {
+    if (twin && !isMoved) [gap, lastCell] = [gap + 1, undefined];
+    if (twin) return '';
+    lastCell = cell ?? lastCell;
+    return `${gap} ${cell ?? `after ${lastCell}`}`;
   });
-  gaps.delete(undefined);
-  return gaps;
+  stretches.delete('');
+  return stretches;
+}
+
+/** Compares the stretches of one name, unless that would change the order of kept tokens. */
+function matchStretches(old: Map<string, Token[]>, now: Map<string, Token[]>): void {
+  let oldEnd = -1;
+  let newEnd = -1;
+  for (const [name, after] of now) {
+    const before = old.get(name);
+    if (!before || Number(before[0]?.position) < oldEnd || Number(after[0]?.position) < newEnd)
+      continue;
+    matchEnds(before, after);
+    oldEnd = Number(before.at(-1)?.position);
+    newEnd = Number(after.at(-1)?.position);
+  }
 }
 
 /** Pairs the leaves of which the steps have kept nothing. Returns the cells that the change has kept. */
@@ -134,12 +154,12 @@ function matchReplacedLeaves(
   const pairs = (counts: 'one' | 'equal' | 'any', keyOf: KeyOf): Pair<FlatBlock>[] =>
     pairsByKey(oldGaps.keys(), newGaps.keys(), counts, keyOf);
   const keep = (found: Pair<FlatBlock>[], evidence: 'identity' | 'order'): void => {
-    let lastStaying = -1;
-    for (const [a, b] of found.sort((x, y) => x[1].position - y[1].position)) {
-      const stays = oldGaps.get(a) === newGaps.get(b) && a.position > lastStaying;
+    const inGap = found.filter(([a, b]) => oldGaps.get(a) === newGaps.get(b));
+    inGap.sort(([, a], [, b]) => a.position - b.position);
+    const staying = new Set(longestIncreasing(inGap, ([a]) => a.position).map(([a]) => a));
+    for (const [a, b] of found) {
       const mayMove = evidence === 'identity' || a.node === b.node || a.cell !== undefined;
-      if (stays) lastStaying = a.position;
-      if (stays || mayMove) pairLeaves(a, b, stays ? 'stays' : 'moves');
+      if (staying.has(a) || mayMove) pairLeaves(a, b, staying.has(a) ? 'stays' : 'moves');
     }
     oldGaps = gapsOf(old);
     newGaps = gapsOf(now);
@@ -203,13 +223,12 @@ function matchEnds(old: readonly Token[], now: readonly Token[]): void {
   const most = Math.min(old.length, now.length);
   const isLowSurrogate = (token: Token | undefined): boolean =>
     /[\uDC00-\uDFFF]/.test(token?.character ?? '');
-  const fits = (a: Token, b: Token): boolean => a.block.cell === b.block.cell && isAlike(a, b);
   let start = 0;
   let end = 0;
-  while (start < most && fits(old[start] as Token, now[start] as Token)) start += 1;
+  while (start < most && isAlike(old[start] as Token, now[start] as Token)) start += 1;
   // Keep surrogate pairs whole.
   if (start > 0 && isLowSurrogate(old[start])) start -= 1;
-  while (end < most - start && fits(old.at(-1 - end) as Token, now.at(-1 - end) as Token)) {
+  while (end < most - start && isAlike(old.at(-1 - end) as Token, now.at(-1 - end) as Token)) {
     end += 1;
   }
   if (end > 0 && isLowSurrogate(old.at(-end))) end -= 1;
