@@ -291,7 +291,7 @@ export async function runTables(seed: number): Promise<TablesRun> {
     await run(expectAgreement(clone.query(['check', wishFor(0)])));
     await checkAtRest(['clone']);
 
-    const unexpected = problems.filter((problem) => /of the table.*(has failed|cannot)/.test(problem));
+    const unexpected = problems.filter((problem) => problem.includes('will be tried again'));
     assert.deepEqual(unexpected, []);
     return { ...counts, events: EVENTS };
   } finally {

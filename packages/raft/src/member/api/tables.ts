@@ -129,8 +129,9 @@ export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
 }
 
 /**
- * A step may be repeated or lost, so the leader proposes its own without a session or retries. On a
- * full disk, a build's step then fails and is reported, and the expiries that free the disk go on.
+ * A step may be repeated or lost, so the leader proposes its own without a session or retries. The
+ * upkeep then learns why a step fails, as on a full disk, and backs off. It also takes no room in the
+ * window of this member's calls.
  */
 async function proposeStep(
   step: Uint8Array,
