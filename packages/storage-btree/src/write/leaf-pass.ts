@@ -11,10 +11,13 @@ import { LevelPass } from './level-pass.ts';
 
 /** Maximum inserts at one leaf before the slice ends, which bounds the time between yields. */
 const MAX_INSERTS_PER_PAGE = 8192;
+/** The same for the deletions at all leaves, because each leaf of an index has hundreds of entries. */
+const MAX_DELETIONS = 8192;
 
 export class LeafPass extends LevelPass {
   readonly #changes: Changes;
   readonly #maxCellBytes: number;
+  #deletions = 0;
 
   constructor(writer: PageWriter, tree: TreeReference, changes: Changes) {
     super(writer, tree, 0);
@@ -76,7 +79,7 @@ export class LeafPass extends LevelPass {
     let at = 0;
     let added = 0;
 
-    while (added < MAX_INSERTS_PER_PAGE) {
+    while (added < MAX_INSERTS_PER_PAGE && this.#deletions < MAX_DELETIONS) {
       if (changes.hasRangeBefore(upper)) {
         at = this.#deleteRange(page, at, upper);
         continue;
@@ -100,11 +103,12 @@ export class LeafPass extends LevelPass {
         this.#drop(page, index, index + 1);
         at += 1;
       }
+      if (cursor.isTombstone) this.#deletions += 1;
       added += this.#put(isLast && at === page.count);
       cursor.next();
     }
 
-    this.isInterrupted = added >= MAX_INSERTS_PER_PAGE;
+    this.isInterrupted = added >= MAX_INSERTS_PER_PAGE || this.#deletions >= MAX_DELETIONS;
     this.rebalancer.addRun(page, at, page.count);
   }
 

@@ -146,3 +146,14 @@ it('thousands of changes to one leaf are split into several slices', async () =>
   await subject.take([{ type: 'deleteRange', gte: text('k000100'), lt: text('k008000') }], 3);
   await subject.check();
 });
+
+it('thousands of deletions are split into several slices, however few their leaves', async () => {
+  const subject = await Subject.open();
+  const keys = Array.from({ length: 12_000 }, (_, i) => text(`k${String(i).padStart(6, '0')}`));
+  const puts: Batch = keys.map((key) => ({ type: 'put', key, value: text('') }));
+  await subject.take(puts, Number.POSITIVE_INFINITY);
+  const range = { type: 'deleteRange', gte: text('k011000'), lt: text('k011500') } as const;
+  const deletions: Batch = keys.filter((_, i) => i % 7 > 0).map((key) => ({ type: 'delete', key }));
+  expect(await subject.take([range, ...deletions], Number.POSITIVE_INFINITY)).toBe(2);
+  await subject.check();
+});
