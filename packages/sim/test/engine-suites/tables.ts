@@ -51,11 +51,7 @@ const BUGS: Record<string, Edit> = {
   ),
   'a build overwrites a duplicate': edit('entries.ts', 'if (other === undefined) return', 'return'),
   'a duplicate is not reported': edit('index-build.ts', 'pairs.length > 0', 'false'),
-  'the mark of duplicates outlives them': edit(
-    'entries.ts',
-    'this.holders(values, 1).length === 0',
-    'false',
-  ),
+  'the mark of duplicates outlives them': edit('entries.ts', '!this.#firstHolder(values)', 'false'),
   'a page in a unique index ignores who holds the value': edit(
     'entries.ts',
     'order > 0 || (order === 0 && reverse)',
@@ -70,8 +66,8 @@ const BUGS: Record<string, Edit> = {
   'an expired record is found': edit('view.ts', 'this.#hasExpired(record, now) ||', ''),
   'an expired record keeps its entries when another takes its value': edit(
     'view.ts',
-    'this.#remove(record);\n    }',
-    '}',
+    'this.#remove(record);\n      return true;',
+    'return true;',
   ),
   'a failing handler undoes the expiry of other records': edit(
     'expiry.ts',

@@ -9,8 +9,9 @@ import {
   openTables,
   type Tables,
   table,
+  typedStore,
 } from '@ds/storage';
-import { MemoryFileSystem } from '@ds/storage/memory';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 // @boundaries-ignore tables have one implementation for both engines
 import { openLsm } from '../../../storage-lsm/src/index.ts';
@@ -104,6 +105,8 @@ describe('a mistake is refused with its remedy', () => {
     await expect(open({ tables: { close: plain } })).rejects.toThrow("cannot be named 'close'");
     await expect(open({ tables: {} })).rejects.toThrow(/at least one table/);
     await expect(open({ tables: { plain }, onExpire: { plain() {} } })).rejects.toThrow(/expires/);
+    const memory = typedStore(new MemoryStore());
+    await expect(openTables(memory, { tables: { plain } })).rejects.toThrow(/no transactions/);
     const text = await openBtree('d', { fileSystem: new MemoryFileSystem(), encoding: 'text' });
     await expect(openTables(text, { tables: { plain } })).rejects.toThrow(/'json' or 'msgpack'/);
   });

@@ -47,14 +47,12 @@ export class IndexEntries {
     return this.index.isUnique && !values.includes(null);
   }
 
-  /** The keys of the first `limit` records with these exclusive values. */
-  holders(values: Parts, limit = Number.POSITIVE_INFINITY): Parts[] {
+  /** Like `scan`, for the records with these exclusive values. */
+  scanHolders(values: Parts, visit: (key: Parts) => boolean): void {
     const short = this.#keyOf(values);
     const holder = this.#store.get(short) as Parts | typeof SHARED | undefined;
-    if (holder !== SHARED) return holder === undefined ? [] : [holder];
-    const keys: Parts[] = [];
-    this.scan({ gte: short, lt: [...short, LAST] }, values, (key) => keys.push(key) < limit);
-    return keys;
+    if (holder === SHARED) this.scan({ gte: short, lt: [...short, LAST] }, values, visit);
+    else if (holder !== undefined) visit(holder);
   }
 
   /** Adds an entry. Exclusive values must have no holder. */
@@ -65,7 +63,7 @@ export class IndexEntries {
 
   /** Adds an entry for the build, and returns the key of another record with its exclusive values. */
   addBesideHolders(values: Parts, key: Parts): Parts | undefined {
-    const [other] = this.isExclusive(values) ? this.holders(values, 1) : [];
+    const other = this.isExclusive(values) ? this.#firstHolder(values) : undefined;
     if (other === undefined) return void this.add(values, key);
 
     this.#store.put(this.#keyOf(values, key), LONG);
@@ -80,7 +78,7 @@ export class IndexEntries {
     const isExclusive = this.isExclusive(values);
     const isLong = !isExclusive || store.get(short) === SHARED;
     store.delete(isLong ? this.#keyOf(values, key) : short);
-    if (isExclusive && isLong && this.holders(values, 1).length === 0) store.delete(short);
+    if (isExclusive && isLong && !this.#firstHolder(values)) store.delete(short);
   }
 
   /**
@@ -114,6 +112,12 @@ export class IndexEntries {
     for (const rest of this.#store.keySuffixes(range, encodeKeyParts(this.#keyOf(equal)).length)) {
       if (!visit(Array.isArray(rest) ? rest.slice(fields.length - equal.length) : [rest])) return;
     }
+  }
+
+  #firstHolder(values: Parts): Parts | undefined {
+    const keys: Parts[] = [];
+    this.scanHolders(values, (key) => keys.push(key) < 1);
+    return keys[0];
   }
 
   #keyOf(values: Parts, key?: Parts): Scalar[] {
