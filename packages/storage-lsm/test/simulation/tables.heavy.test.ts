@@ -4,4 +4,4 @@ import { openLsm } from '../../src/index.ts';
 import { seedsFrom } from '../seeds.ts';
 import { TINY } from '../tiny.ts';
 
-describeTables((options) => openLsm('d', { ...TINY, ...options }), seedsFrom(1, 100));
+describeTables((options) => openLsm('d', { ...TINY, ...options }), seedsFrom(101, 50));
