@@ -45,8 +45,8 @@ export function bucketSuite(name: string, create: (policy: object) => Awaitable<
       expect(await limiter.decide('a', { limit: 1_779_199_852 })).toEqual({
         allowed: false,
         remaining: 0,
-        retryAfterMs: expect.toSatisfy((ms) => Number.isSafeInteger(ms) && ms > 2 ** 52),
-        resetAfterMs: Number.MAX_SAFE_INTEGER,
+        retryAfterMs: expect.toSatisfy((ms) => Number.isFinite(ms) && ms > 2 ** 61),
+        resetAfterMs: expect.closeTo(2 ** 63, -9),
       });
       await limiter.reset('a');
       expect((await limiter.decide('a', { limit: 1e9 })).remaining).toBe(999_999_999);

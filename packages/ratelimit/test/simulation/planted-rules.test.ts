@@ -27,7 +27,7 @@ const BUGS: Record<
   'rounding costs a large bucket its last token': [
     'localHistories',
     'algorithms/token-bucket.ts',
-    'capacity <= MAX_DEBT ?',
+    'burst * unit <= MAX_DEBT ?',
     'true ?',
   ],
   'an owner counts each limit separately': [
