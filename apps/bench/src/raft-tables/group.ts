@@ -8,7 +8,8 @@ import { Servers } from '../kv-store/servers.ts';
 import type { Calls, User, Variant } from './rules.ts';
 
 export const TEAMS = 500;
-const BATCH = 500;
+const BATCH = 100;
+const BATCHES_IN_FLIGHT = 8;
 
 export interface Group {
   readonly servers: Servers;
@@ -69,7 +70,7 @@ export function userOf(id: number, joinedAt: number = id): User {
   };
 }
 
-/** Calls `save` with the numbers below `count`, in batches, of which three are in flight. */
+/** Calls `save` with the numbers below `count`, in batches. */
 export async function inBatches(
   count: number,
   save: (ids: number[]) => Promise<unknown>,
@@ -80,5 +81,5 @@ export async function inBatches(
       await save(Array.from({ length: Math.min(BATCH, count - next) }, () => next++));
     }
   };
-  await Promise.all([saveAll(), saveAll(), saveAll()]);
+  await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, saveAll));
 }
