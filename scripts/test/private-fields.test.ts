@@ -22,6 +22,8 @@ const EXCEPTIONS = [
   // avsc's types are extended through these methods. The peer dependency admits only version 5.
   'kv/src/avro/corrections.ts',
   'kv/src/avro/value-path.ts',
+  // The key prefix of node-redis again, which can change the hash slot of a key.
+  'ratelimit/src/redis/shards.ts',
   // These methods are abstract-level's documented interface for implementing a database.
   'storage-level/src/open-errors.ts',
   'storage-level/src/store-level.ts',
