@@ -40,8 +40,8 @@ async function underLoad(
   { client, servers }: Group,
   records: number,
   work: () => Promise<unknown>,
-): Promise<Record<string, number>> {
-  const { pid: leader } = await client.query(['longestStall']);
+): Promise<Record<string, number | string>> {
+  const { pid: leader } = await client.propose(['longestStall']);
   const latencies: number[] = [];
   let residentBytes = 0;
   let count = 0;
@@ -61,14 +61,14 @@ async function underLoad(
   });
   await Promise.all([working, ...callers]);
 
-  const { pid, longestMs } = await client.query(['longestStall']);
-  if (pid !== leader) throw new Error('the leader has changed during the measurement');
+  const { pid, longestMs } = await client.propose(['longestStall']);
   latencies.sort((one, other) => one - other);
   return {
     seconds: tookMs! / 1_000,
     'other calls, p99, ms': latencies[Math.floor(0.99 * latencies.length)]!,
     'other calls, longest, ms': latencies.at(-1)!,
-    "longest stall of the leader's event loop, ms": longestMs,
+    "longest stall of the leader's event loop, ms":
+      pid === leader ? longestMs : 'the leader has changed',
     'largest resident set of a member, MB': residentBytes / 1e6,
   };
 }

@@ -48,6 +48,13 @@ export const onTables = {
     hold(db: Writer, holds: Hold[]): void {
       for (const hold of holds) db.holds.put(hold);
     },
+    /** The longest delay of the event loop since the previous call. A query could run on a follower. */
+    longestStall(): { pid: number; longestMs: number } {
+      const longestMs = stalls.max / 1e6;
+      stalls.reset();
+      stalls.enable();
+      return { pid: process.pid, longestMs };
+    },
   },
   queries: {
     byKey: (db: Reader, id: number): User | undefined => db.users.get({ id }),
@@ -56,13 +63,6 @@ export const onTables = {
       db.users.find({ team }, { orderBy: 'joinedAt', limit: PAGE }),
     byCity: (db: Reader, city: number): User[] => db.users.find({ city }, { limit: 1 }),
     expired: (db: Reader): number => db.counts.get({ name: 'expired' })?.value ?? 0,
-    /** The longest delay of this member's event loop since the previous call. */
-    longestStall(): { pid: number; longestMs: number } {
-      const longestMs = stalls.max / 1e6;
-      stalls.reset();
-      stalls.enable();
-      return { pid: process.pid, longestMs };
-    },
   },
   onExpire: {
     holds(db: Writer): void {
