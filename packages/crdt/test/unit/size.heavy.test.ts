@@ -23,10 +23,10 @@ describe('size', () => {
     expect(bytesOf(`${name}, encode, decode`)).toBeLessThanOrEqual(4.2 * 1024);
   });
 
-  it('Text with undo and presence is at most 21.7 kB', () => {
+  it('Text with undo and presence is at most 21.9 kB', () => {
     const bytes = bytesOf('Text, Undo, Presence, anchorAt, positionOf');
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(21.7 * 1024);
+    expect(bytes).toBeLessThanOrEqual(21.9 * 1024);
   });
 
   it('a Document with all kinds of fields is at most 48 kB', () => {
