@@ -18,7 +18,8 @@ it.each(FILES)(
         await until(journal.append([{ stream: 'gap', records: [{ type: 'gap' }] }]));
       expect(version).toBeGreaterThan(await journal.head(stream));
       expect(
-        (await until(journal.append([{ stream, records: [{ type, id, data }] }]))).position,
+        (await until(journal.append([{ stream, records: [{ type, data, ...(id && { id }) }] }])))
+          .position,
       ).toBe(position);
     }
     const left = [
