@@ -76,6 +76,10 @@ simulation(
   runReplacingEdit,
 );
 
+it('a merge of cells moves text that has outlived its column, and does not copy it', async () => {
+  expect((await runTables(41_000_927)).mergeDown).toBe(1);
+});
+
 it('text that is typed at the end of surviving text stays in its cell', async () => {
   expect((await runTables(7_104_734)).typeMore).toBe(1);
 });

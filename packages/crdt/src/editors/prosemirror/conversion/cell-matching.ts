@@ -55,7 +55,7 @@ export function matchCells(
   const cellsAround = ([a, b]: Pair<FlatBlock | undefined>): Pair<Cell>[] =>
     pairOf(oldCells.get(a?.cell), newCells.get(b?.cell));
 
-  // A value that is pasted into a row replaces the one there, even if another cell had that value.
+  // A value that is pasted into a row is no clue: it replaces the one there, wherever it was before.
   const keptRowOf = (cell: Cell | undefined): number | undefined =>
     cell && mapped(retained, cell.row);
   const unpasted = texts.filter(([{ cell }]) => keptRowOf(oldCells.get(cell)) === undefined);
@@ -91,7 +91,7 @@ export function matchCells(
   const keyCells = new Set(keys.map(([cell]) => cell));
   const isByChance = ([a, b]: Pair<Cell>): boolean =>
     twins.has(a) && taken.has(b.block.position) && twins.get(a) !== b && !keyCells.has(a);
-  const leaves = unpasted.filter((pair) => !cellsAround(pair).some(isByChance));
+  const leaves = texts.filter((pair) => !cellsAround(pair).some(isByChance));
   for (const block of now)
     if (block.cell !== undefined) block.cell = taken.get(block.cell) ?? NEW_CELL;
   return { cells: Array.from(twins, ([a, b]) => [a.block, b.block]), leaves };

@@ -37,7 +37,7 @@ import {
 import { charactersOf, givenAttributes, writeMarks } from './inline-content.ts';
 import { isSameNode } from './shared-nodes.ts';
 import { storableNode } from './storable-attributes.ts';
-import type { Shown } from './to-prosemirror.ts';
+import { adopt, type Shown } from './to-prosemirror.ts';
 import { match } from './token-matching.ts';
 import { UnknownNodeError, unknownTypeIn, unknownTypeOf } from './unknown-nodes.ts';
 
@@ -63,7 +63,10 @@ export function writeDocument(
   const doc = storableNode(edited, root.node);
   const writeBlocks = (pass: Pass, retained: readonly Retained[]): void => {
     while (new BlockWriter(writer, pass, source).write(root, doc, retained) === 'outdated') {
+      // A move is known by the nodes that it reuses, so the new rendering must have the same ones.
+      const before = root.node;
       root = render();
+      if (isSameNode(root.node, before)) adopt(root, before);
     }
     TableWriter.of(writer).finish();
   };
