@@ -39,15 +39,22 @@ export class TableMaterializer {
       const record = this.#storeBlock(row, table.record as Item);
       for (const cell of row.children) this.#storeAttributes(cell, this.#storeTree(cell, record));
     }
-    if (this.#rebuilt.isDisplaced) this.#closeOtherLines(table);
+    if (this.#rebuilt.isDisplaced) this.#pinOtherLines(table);
     this.#writer.erase(this.#erased);
     for (const record of this.#rebuilt.hiddenRecords) this.#writer.removeRecord(record);
   }
 
-  /** A line may have ended only at one that has now left. It must not run into the text after that. */
-  #closeOtherLines(table: Entry): void {
-    for (const { close, after, entry } of this.#writer.layout.lines) {
-      if (!close && !ancestryOf(entry).includes(table)) this.#writer.insert(after, CLOSE);
+  /**
+   * The table's lines have left gaps among other lines. There, one without `CLOSE` would now run into the
+   * next text, and one without a record would join the container of the line before it.
+   */
+  #pinOtherLines(table: Entry): void {
+    for (const line of this.#writer.layout.lines) {
+      const { record, parent } = line.entry;
+      const ancestry = ancestryOf(line.entry);
+      const isInTable = ancestry.some(({ grid }) => grid);
+      if (!record && !isInTable) this.#writer.markContainer(line, parent?.record);
+      if (!line.close && !ancestry.includes(table)) this.#writer.insert(line.after, CLOSE);
     }
   }
 
