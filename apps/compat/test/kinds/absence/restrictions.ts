@@ -24,6 +24,7 @@ import { createRaftKv } from '@ds/raft/kv';
 import { openRing } from '@ds/raft/ring';
 import { openMultiLeader } from '@ds/replication';
 import { openMemorySagas, saga } from '@ds/saga';
+import { table } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openClientListener, openClientTransport, openWebSocketTransport } from '@ds/transport-ws';
@@ -179,6 +180,7 @@ export const RESTRICTIONS: Rows = {
       const view = new HashRing({ epoch: 1, nodes: ['a'] });
       return new ClusterCache({ view, transport: transport(), maxEntries: 10, ...unset });
     },
+    'table: unique, expires': (_, unset) => table<{ id: number }>({ key: 'id', ...unset }),
     'collection: ttlMs': (_, unset) => collection(unset),
     'encodeCommand of a put: ifVersion, onlyIf, lease': (_, unset) =>
       encodeCommand({ kind: 'put', key: 'k', value: 'v', ...unset }),
