@@ -7,9 +7,7 @@ import { openBroker } from '@ds/broker';
 import { dashboard } from '@ds/broker/dashboard';
 import { Cache, memoize, writeThrough } from '@ds/cache';
 import { ClusterCache } from '@ds/cache/cluster';
-import { collection, connectCluster, openCluster, restoreCluster } from '@ds/cluster';
-import { backupStores, restoreStores, verifyBackup } from '@ds/cluster/admin';
-import { openCache } from '@ds/cluster/services';
+import { collection, connectCluster, openCluster } from '@ds/cluster';
 import { serveOt } from '@ds/crdt/ot';
 import { aggregate, openEventStore } from '@ds/eventstore';
 import { openGateway } from '@ds/gateway';
@@ -30,30 +28,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { openClientListener, openClientTransport, openWebSocketTransport } from '@ds/transport-ws';
 import { openTransactions } from '@ds/txn';
 import { closedLater } from '../names/entrances.ts';
-import { shop } from './cluster.ts';
-import { MISSING, on, type Row, type Rows, refused } from './row.ts';
-
-/** Spread into the options of a call. It sets one of them to `undefined`. */
-type Unset = object;
-type Call<Subject> = (subject: Subject, unset: Unset) => unknown;
-
-/** Makes a row for each option of each call. A call's key is its name, a colon and its options. */
-function unsetting<Subject>(
-  scene: (call: (subject: Subject) => unknown) => Row['arrange'],
-  calls: Readonly<Record<string, Call<Subject>>>,
-): Rows {
-  const rows = Object.entries(calls).flatMap(([key, call]) => {
-    const [name, options] = key.split(': ');
-    return options!.split(', ').map((option) => [
-      `${name} with ${option}: undefined`,
-      refused(
-        new RegExp(`\\b${option} is undefined: .* omit`),
-        scene((subject) => call(subject, { [option]: MISSING })),
-      ),
-    ]);
-  });
-  return Object.fromEntries(rows);
-}
+import { MISSING, on, type Rows, unsetting } from './row.ts';
 
 const SECRET = 's'.repeat(32);
 const store = () => new MemoryStore();
@@ -142,29 +117,6 @@ export const RESTRICTIONS: Rows = {
       }),
     'writeThrough.set: ttlMs': (each, unset) =>
       writeThrough(each, async () => {}).set('a', 1, unset),
-  }),
-  ...unsetting(shop, {
-    'Cluster.put: if, ifVersion, fence, ttlMs': ({ member }, unset) => member.put('a', 2, unset),
-    'Cluster.delete: if, ifVersion, fence': ({ member }, unset) => member.delete('a', unset),
-    'Cluster.batch: fence': ({ member }, unset) => member.batch([put], unset),
-    'an operation of Cluster.batch: if, ifVersion': ({ member }, unset) =>
-      member.batch([{ ...put, ...unset }]),
-    "a cluster's journal: fence": ({ member }, unset) => member.journal.append([noted], unset),
-    'StoreHandle.put: if, fence, ttlMs': ({ store }, unset) => store.put('k', 1, unset),
-    'a write of StoreHandle.batch: if, ttlMs': ({ store }, unset) =>
-      store.batch([{ ...put, ...unset }]),
-    'StoreHandle.increment: ttlMs': ({ store }, unset) => store.increment('n', 1, unset),
-    'StoreTransaction.put: if, ttlMs': ({ store }, unset) =>
-      store.transaction((tx) => tx.put('k', 1, unset)),
-    'Collection.put: if, ttlMs': ({ users }, unset) => users.put('ada', { tenant: 'x' }, unset),
-    'Collection.delete: if': ({ users }, unset) => users.delete('ada', unset),
-    'openCache: ttlMs': ({ member }, unset) => openCache(member, 'users', unset),
-    'backupStores: encryptionKey': ({ member }, unset) => backupStores(member, unset),
-    'verifyBackup: encryptionKey': ({ member }, unset) => verifyBackup(member.backup(), unset),
-    'restoreStores: encryptionKey': ({ member }, unset) =>
-      restoreStores(member, { read: () => member.backup(), ...unset }),
-    'restoreCluster: encryptionKey': (_, unset) =>
-      restoreCluster({ name: 'shop', directory: 'data', file: 'backup', ...unset }),
   }),
   ...unsetting(
     on(() => openCoordinationMachine({ store: store() })),

@@ -39,3 +39,25 @@ export function on<Subject>(
     return { call: () => call(subject), stored: () => stored?.(subject) };
   };
 }
+
+/** Spread into the options of a call. It sets one of them to `undefined`. */
+type Unset = object;
+type Call<Subject> = (subject: Subject, unset: Unset) => unknown;
+
+/** Makes a row for each option of each call. A call's key is its name, a colon and its options. */
+export function unsetting<Subject>(
+  scene: (call: (subject: Subject) => unknown) => Row['arrange'],
+  calls: Readonly<Record<string, Call<Subject>>>,
+): Rows {
+  const rows = Object.entries(calls).flatMap(([key, call]) => {
+    const [name, options] = key.split(': ');
+    return options!.split(', ').map((option) => [
+      `${name} with ${option}: undefined`,
+      refused(
+        new RegExp(`\\b${option} is undefined: .* omit`),
+        scene((subject) => call(subject, { [option]: MISSING })),
+      ),
+    ]);
+  });
+  return Object.fromEntries(rows);
+}
