@@ -1,4 +1,4 @@
-// Plays an instrumented source and its test for mutate.test.ts.
+// Plays an instrumented source and its test for mutate.slow.test.ts.
 import { expect, it } from 'vitest';
 
 const { __stryker__: stryker } = globalThis as unknown as {

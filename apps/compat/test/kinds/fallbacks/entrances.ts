@@ -87,7 +87,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly [file: string, t
     'by default, a decision fails while the server is unavailable',
   ],
   'ratelimit/src/processes/worker.ts': [
-    'ratelimit/test/processes/workers.isolated.test.ts',
+    'ratelimit/test/processes/workers.slow.test.ts',
     'without a fallback, a call that the primary does not answer is rejected',
   ],
   'cluster/src/services/limiter-client.ts': [

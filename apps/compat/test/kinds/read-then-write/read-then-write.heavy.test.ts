@@ -12,7 +12,8 @@ const NO_READ = 'it reads no value';
 
 /** The other calls with such a name, each with the reason why it has no row here. */
 const WITHOUT_ROW: Readonly<Record<string, string>> = {
-  'TabStore.update': 'it needs tabs: see packages/storage/test/simulation/tabs-update.test.ts',
+  'TabStore.update':
+    'it needs tabs: see packages/storage/test/simulation/tabs-update.heavy.test.ts',
   'TypedBtree.transact': 'it is the transaction of BtreeStore, which has a row',
   'BtreeForest.transact': 'it is the transaction of BtreeStore, which has a row',
   'DeltaReplica.change': IN_MEMORY,
