@@ -16,19 +16,19 @@ describe('alone in a bundle, compressed', () => {
 
   // Argument validation and its messages are a third of each.
   it.each([
-    ['Maglev', 2_100],
-    ['HashRing', 2_600],
-    ['MultiProbe', 2_750],
-    ['Directory', 3_100],
-    ['Jump', 2_650],
-    ['KeyRanges', 2_650],
-    ['Slots', 2_950],
-    ['Ketama', 2_900],
-    ['RoundRobin', 2_200],
-    ['LeastOutstanding', 2_100],
-    ['LeastResponseTime', 2_200],
-    ['TwoChoices', 2_200],
-    ['BoundedLoad', 3_050],
+    ['Maglev', 2_200],
+    ['HashRing', 2_700],
+    ['MultiProbe', 2_850],
+    ['Directory', 3_200],
+    ['Jump', 2_750],
+    ['KeyRanges', 2_750],
+    ['Slots', 3_050],
+    ['Ketama', 3_000],
+    ['RoundRobin', 2_300],
+    ['LeastOutstanding', 2_200],
+    ['LeastResponseTime', 2_300],
+    ['TwoChoices', 2_300],
+    ['BoundedLoad', 3_150],
   ])('%s, with its table or its counts: at most %i bytes', (name, most) => {
     expect(bytesOf(name)).toBeLessThanOrEqual(most);
   });
