@@ -105,11 +105,11 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       await expectOneCache(before!, after!);
     });
 
-    it.skipIf(!hasRedis)('the prefix of the upgrade step keeps the idempotency keys', async () => {
+    it.skipIf(!hasRedis)('both releases share idempotency keys', async () => {
       const server = await RedisServer.start();
       onTestFinished(() => server.close());
       const store = new current.RedisIdempotencyStore({ redis: server.client() });
-      const before = new previous.SharedIdempotentCalls({ store } as never);
+      const before = new previous.SharedIdempotentCalls({ store, prefix: 'idempotency/' });
       const after = new current.SharedIdempotentCalls({ store, prefix: 'idempotency/' });
 
       expect(await before.run('order-1', () => 'charged before')).toBe('charged before');

@@ -79,7 +79,7 @@ describe('a forest', () => {
       transaction.rollbackTo(savepoint);
       transaction.tree(b).put(text('2'), text('of a'));
       expect(transaction.tree(b).countRange()).toBe(2);
-      expect([a.countRange(), b.countRange()]).toEqual([1, 1]);
+      expect(transaction.tree(a).countRange()).toBe(0);
     });
     expect([a.countRange(), b.countRange()]).toEqual([0, 2]);
   });

@@ -10,6 +10,7 @@ const HARMLESS: Readonly<Record<string, string>> = {
   'journal/src/postgres/open-postgres-journal.ts': 'each stream states its name',
   'broker/src/open-postgres-broker.ts': 'each queue and topic states its name',
   'saga/src/api/open-postgres-sagas.ts': 'each saga states its name',
+  'raft/src/backup/take-backup.ts': 'it only reads the groups that it names',
   'kv/src/avro/registry.ts': 'each codec states its subject',
   'shard/src/open-indexed.ts': 'it is a view of the very store that it is given',
   'ratelimit/src/http/admit-request.ts': 'the name is only shown',

@@ -2,7 +2,7 @@
 import { HashRing } from '@ds/hashring';
 import { openKv } from '@ds/kv';
 import { openReplicatedObjects } from '@ds/objects';
-import { type KeyValueStore, typedStore } from '@ds/storage';
+import { type KeyValueStore, openTables, table, typedStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openHashStore } from '@ds/storage-hash';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -17,6 +17,7 @@ import type { Entrances, Program } from './entrance.ts';
 
 const KEY = 'k'.repeat(100);
 const VALUE = 'v'.repeat(3_000);
+const USER = { id: 1, email: 'ada@example.com', team: 'red', until: null };
 const MISMATCH = /was created as .* and is opened as/;
 
 function engineProgram(store: KeyValueStore): Program {
@@ -38,6 +39,21 @@ export const ENGINES: Entrances = {
       const store = own(await openLsmStore({ ...disk, ...changed }));
       const { write, read } = engineProgram(store);
       return { write: () => Promise.try(write).then(() => store.compactRange()), read };
+    },
+  },
+  tables: {
+    covers: ['openTables'],
+    stored: [USER],
+    kept: [{ unique: ['email'] }, { indexes: [['team', 'email']] }, { expires: 'until' }],
+    refused: [[{ key: 'email' }, /a key cannot change/]],
+    async open({ own, disk, clock }, changed) {
+      const users = table<typeof USER>({ key: 'id', indexes: ['team'], ...changed });
+      const store = typedStore(own(await openBtreeStore(disk)));
+      const db = own(await openTables(store, { tables: { users }, clock }));
+      return {
+        write: () => db.transact(({ users }) => users.put(USER)),
+        read: () => db.users.find(),
+      };
     },
   },
   'B+tree': {
