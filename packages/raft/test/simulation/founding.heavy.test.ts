@@ -40,9 +40,9 @@ const PLANTED: readonly PlantedBug[] = [
   },
   {
     name: 'a backup does not name its group',
-    file: 'backup/take-backup.ts',
-    find: '...ready, group,',
-    replace: '...ready,',
+    file: 'backup/backup-format.ts',
+    find: 'const fields = { state, clusterId, index, term, group };',
+    replace: 'const fields = { state, clusterId, index, term };',
     story: 'a copy takes no members beside a restored group that has had a leader',
     symptom: 'the emptied host has joined a copy',
   },

@@ -247,7 +247,7 @@ const SHARED_BUGS: Record<string, [Setting, Patch]> = {
   ],
   'a write through the store survives the rollback': [
     'stall',
-    edit('engine/store-state.ts', 'throw this.#work.refusal;', ''),
+    edit('engine/store-state.ts', 'throw this.#refuse(this.#work, WRITE_THROUGH_STORE);', ';'),
   ],
   'a function that awaits is committed': [
     'stall',
