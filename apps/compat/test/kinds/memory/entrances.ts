@@ -435,6 +435,8 @@ export const WITHOUT_A_ROW: Readonly<Record<string, readonly string[]>> = {
     'openGossip',
     'openLease',
   ],
+  'it reads its due work from an index in slices, and needs transactions, which these stores lack':
+    ['openTables'],
   'it needs real processes, workers or files': [
     'serveBatch',
     'serveBtree',
