@@ -9,6 +9,7 @@ import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { PREVIOUS_RELEASE } from '../api/releases.ts';
+import { asRemote } from './as-remote.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 const isSkipped = !hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true';
@@ -28,7 +29,7 @@ describe.skipIf(isSkipped)(`a worker of ${PREVIOUS_RELEASE}`, () => {
     const clock = new ManualClock();
     const journal = await openJournal({ store: new MemoryStore(), clock });
     const broker = await openBroker({ journal, clock });
-    const old = await (await released.openBroker({ journal, clock })).queue('q');
+    const old = await (await released.openBroker({ journal: asRemote(journal), clock })).queue('q');
     return { clock, broker, old };
   }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type StepCall, throttle } from '@ds/saga';
+import type { StepCall } from '@ds/saga';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore the journal's tests know how to start a server
@@ -19,7 +19,7 @@ const PATIENT = { timeout: 60_000 };
 
 describeWithPostgres('a worker of the previous release', () => {
   it.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
-    'never runs a throttled step, and shares its backlog with ours',
+    'shares a throttle and a backlog with ours',
     { timeout: 300_000 },
     async () => {
       const work = mkdtempSync(join(tmpdir(), 'ds-saga-throttles-'));
@@ -36,13 +36,9 @@ describeWithPostgres('a worker of the previous release', () => {
 
       const calls: string[] = [];
       /** An order's throttled step waits beside a sleep, whose end has any owner load the saga. */
-      const open = async (
-        { saga, openPostgresSagas }: typeof current,
-        by: string,
-        limit?: number,
-      ) => {
-        const limited = limit && { throttle: throttle('stripe', { limit, per: 'hour' }) };
-        const run = ({ sagaId }: StepCall) => void calls.push(`${by} ${sagaId}`);
+      const open = async ({ saga, openPostgresSagas, throttle }: typeof current, limit: number) => {
+        const limited = { throttle: throttle('stripe', { limit, per: 'hour' }) };
+        const run = ({ sagaId }: StepCall) => void calls.push(sagaId);
         const order = saga('order', (ctx) =>
           Promise.all([ctx.step('charge', { ...limited, run }), ctx.sleep(3_000)]).then(
             () => 'done',
@@ -55,28 +51,26 @@ describeWithPostgres('a worker of the previous release', () => {
         });
       };
 
-      await using old = await open(previous, 'old');
-      const first = await open(current, 'new', 1);
+      await using old = await open(previous, 2);
+      await using first = await open(current, 2);
       const ids = ['a', 'b', 'c'];
-      for (const id of ids) await first.start(first.order, id);
+      for (const [n, id] of ids.entries()) await [old, first][n % 2]!.startByName('order', id);
       const jobs = Array.from({ length: 300 }, (_, n) =>
         [old, first][n % 2]!.startByName('job', `j${n}`),
       );
       await Promise.all(jobs);
-      await expect.poll(() => calls, PATIENT).toEqual(['new a']);
-      await first.close();
+      for (const n of jobs.keys()) await old.result(`j${n}`);
+      await expect.poll(() => calls.length, PATIENT).toBeGreaterThan(1);
+      await Promise.all([old.close(), first.close()]);
+      expect(calls).toHaveLength(2);
 
-      // The old worker inherits the orders, and wakes them.
-      for (const id of ['b', 'c']) {
-        await expect(old.result(id)).rejects.toThrow('throttles of @ds/saga');
-      }
-      await using second = await open(current, 'new', 3);
+      await using second = await open(current, 3);
       for (const id of [...ids, ...jobs.map((_, n) => `j${n}`)]) {
         await expect
           .poll(() => second.describe(id), PATIENT)
           .toMatchObject({ ending: 'completed' });
       }
-      expect(calls.toSorted()).toEqual(['new a', 'new b', 'new c']);
+      expect(calls.toSorted()).toEqual(ids);
     },
   );
 });

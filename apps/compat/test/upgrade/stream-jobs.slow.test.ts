@@ -9,6 +9,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import * as current from '@ds/streams';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { PREVIOUS_RELEASE } from '../api/releases.ts';
+import { asRemote } from './as-remote.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 const KEYS = [...'abcd'];
@@ -29,7 +30,7 @@ describe.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
     afterAll(() => rmSync(work, { recursive: true, force: true }));
 
     test('a job of the release survives a rolling upgrade, a rollback, a filter and a rescale', async () => {
-      const journal = await openJournal({ store: new MemoryStore() });
+      const journal = asRemote(await openJournal({ store: new MemoryStore() }));
       const broker = await openBroker({ journal });
       onTestFinished(() => broker.close());
       const input = await broker.topic('in', { partitions: 2 });

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 // @boundaries-ignore the tests of @ds/txn own the workload and its invariants
 import { runModelShards } from '../../../../packages/txn/test/simulation/model-shards.ts';
 import { PREVIOUS_RELEASE } from '../api/releases.ts';
+import { asRemote } from './as-remote.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-transactions.ts';
 
@@ -63,7 +64,8 @@ describe.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
               return Reflect.apply(kv[method], kv, args);
             },
           ]);
-          return { ...kv, ...Object.fromEntries(calls) };
+          const slow: Kv = { ...kv, ...Object.fromEntries(calls) };
+          return version === 'old' ? asRemote(slow) : slow;
         }) as [Kv, Kv];
         const { openSharded, openTransactions } = versions[version];
         const layout = by === 'hash' ? { by, slots: 2 } : { splitAt: ['m'] };
