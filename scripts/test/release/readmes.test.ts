@@ -45,7 +45,8 @@ it('the examples of all docs type-check', { timeout: TIMEOUT_MS }, async () => {
 for (const { folder, scratch, examples } of manuals) {
   describe(`the docs of ${relative(ROOT, folder) || 'the root'}`, { timeout: TIMEOUT_MS }, () => {
     it.each(examples)('have an example $name that runs', async ({ code, name }) => {
-      const isTypeScript = /^import\b.*\btype\b/m.test(code);
+      // Examples are plain JavaScript, unless their subject is types: of an import, a table or commands.
+      const isTypeScript = /^import\b.*\btype\b|\btable<|\bcommands: \{/m.test(code);
       await node(scratch, write(scratch, `${name}.mjs`, isTypeScript ? asEsm(code) : code));
     });
   });
