@@ -100,7 +100,7 @@ describe('an unusable configuration is rejected with a remedy:', () => {
       key: KEY,
       directory: at('refused'),
       members: { a: given },
-      tls: tls as never,
+      ...(tls && { tls: tls as never }),
     });
   const files = { ...tlsOf('a') };
 
