@@ -20,7 +20,7 @@ import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@d
 import { IdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, saga } from '@ds/saga';
 import { openSharded } from '@ds/shard';
-import { type KeyValueStore, typedStore } from '@ds/storage';
+import { type KeyValueStore, openTables, table, typedStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openHashStore } from '@ds/storage-hash';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -176,6 +176,13 @@ export const READERS: Readonly<Record<string, Reader>> = {
     // A store learns the shape of values that recur.
     await Promise.all(Array.from({ length: 40 }, (_, key) => db.put(key, order())));
     return () => [db.getMany([0, 39]), [...db.range()]];
+  }),
+  'a table': row('storage TableReader', async ({ own, disk, clock }) => {
+    const orders = table<Order & { id: number }>({ key: 'id' });
+    const store = typedStore(own(await openBtreeStore(disk)));
+    const db = own(await openTables(store, { tables: { orders }, clock }));
+    await db.transact(({ orders }) => orders.put({ id: 1, ...order() }));
+    return () => [db.orders.get({ id: 1 }), db.orders.find()];
   }),
   'a transaction of an engine': row(
     'storage EngineTransaction, storage Transaction, storage WriteSet',
