@@ -140,10 +140,15 @@ describe('openIndexed', () => {
     expect(await all(index)).toEqual(['x:a', 'z:c']);
   });
 
-  it('verify reports a changed function', async () => {
+  it('opening refuses a changed function, and verify reports one that changes later', async () => {
     const { raw, index } = await indexed({ a: 'x' });
     await index.build();
-    const changed = await openIndexed(raw, { indexes: { words: { keys: () => [1] } } });
+    const opening = openIndexed(raw, { indexes: { words: { keys: () => [1] } } });
+    await expect(opening).rejects.toMatchObject({ code: 'SHARD_MISMATCH' });
+
+    let keys: (string | number)[] = ['x'];
+    const changed = await openIndexed(raw, { indexes: { words: { keys: () => keys } } });
+    keys = [1];
     expect(await changed.index('words').verify()).toMatchObject({ missing: 1, extra: 1 });
   });
 
