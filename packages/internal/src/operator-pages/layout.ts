@@ -80,7 +80,13 @@ async function post(body) {
     const message = 'The server at ' + location.host + ' is down or unreachable. The page keeps trying.';
     throw Object.assign(new Error(message, { cause }), { isDown: true });
   }
+  const wasAsking = !byId('login').hidden;
   byId('login').hidden = response.status !== 401;
+  if (response.status === 401 && !wasAsking) {
+    // Typing replaces the token that was refused.
+    byId('token').focus();
+    byId('token').select();
+  }
   if (response.ok) return answer;
   const message = response.status === 401 && token === '' ? 'Enter the token.' : answer.error;
   throw Object.assign(new Error(message), { code: answer.code, status: response.status });

@@ -493,9 +493,83 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(await page.locator(':focus b').allTextContents()).toEqual([ids[0]]);
   });
 
+  it('says that no saga matches a filter that no saga could match', async () => {
+    const page = await visit('');
+    for (const [label, text] of [
+      ['Filter by saga name', 'a b/é'],
+      ['Filter by id prefix', 'x'.repeat(2_000)],
+    ] as const) {
+      await page.getByLabel(label).fill(text);
+      await page.getByText('No saga matches').waitFor();
+      expect(await page.locator('#problem').textContent()).toBe('');
+      await page.getByLabel(label).clear();
+    }
+  });
+
+  it('stops saying that it searches when the search has failed', async () => {
+    const page = await visit('');
+    await page.getByRole('button', { name: /^parked \d/ }).waitFor();
+    await page.route('**/*', (route) => route.fulfill({ status: 500, json: { error: 'no disk' } }));
+    await page.getByLabel('Search ids').fill('any');
+    await page.getByText('no disk').waitFor();
+    expect(await page.getByText('Searching…').isVisible()).toBe(false);
+  });
+
+  it('offers no next page after a last page that is full', async () => {
+    const ids = ['full', ...Array.from({ length: 49 }, (_, i) => `full-${10 + i}`)];
+    await Promise.all(ids.map(park));
+    // It follows the hits in the index, and has another name.
+    await (await sagas.start(trip, 'fullest')).result().catch(() => {});
+    await sagas.abandon('fullest');
+    await park('FULL-99');
+    const page = await visit('');
+    const next = page.getByRole('button', { name: 'Next' });
+    const shownOn = async (title: string): Promise<string[]> => {
+      await page.getByText(title).waitFor();
+      return page.locator('#sagas b').allTextContents();
+    };
+    for (const [query, hits] of [
+      ['search=full-', [...ids.slice(1), 'FULL-99']],
+      ['state=all&prefix=full&saga=order', ids],
+    ] as const) {
+      await page.goto(`${url}?${query}`);
+      const first = await shownOn('Page 1');
+      await next.click();
+      expect([...first, ...(await shownOn('Page 2'))].sort(), query).toEqual(hits.toSorted());
+      expect(await next.isDisabled(), query).toBe(true);
+    }
+  });
+
+  it('lets the operator type over a wrong token', async () => {
+    const page = await browser.newPage();
+    await page.goto(url);
+    await page.getByLabel('Token').fill('a wrong one');
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByText('wrong token').waitFor();
+    await page.keyboard.type(`${token}\n`);
+    await page.getByRole('button', { name: /^parked \d/ }).waitFor();
+  });
+
+  it('signs in when a token is added to the address of an open page', async () => {
+    const page = await browser.newPage();
+    await page.goto(url);
+    await page.getByText('Enter the token').waitFor();
+    await page.goto(`${url}#${token}`);
+    await page.getByRole('button', { name: /^parked \d/ }).waitFor();
+    expect(page.url()).toBe(url);
+  });
+
+  it('says once in the history that an operator gave a saga up without a reason', async () => {
+    await park('unexplained');
+    await sagas.abandon('unexplained');
+    const page = await visit('id=unexplained');
+    const sentence = await page.locator('#events li', { hasText: 'gave' }).textContent();
+    expect(sentence!.match(/operator/g)).toHaveLength(1);
+  });
+
   it('counts, pages and searches, and never shows the buttons of another saga', async () => {
     await Promise.all(Array.from({ length: 60 }, (_, i) => park(`bulk-${100 + i}`)));
-    const { length } = await sagas.list({ state: 'parked' });
+    const { length } = await sagas.list({ state: 'parked', limit: 1_000 });
     const page = await browser.newPage({ viewport: { width: 1_100, height: 700 } });
     await page.goto(`${url}#${token}`);
     await page.getByRole('button', { name: `parked ${length}` }).waitFor();

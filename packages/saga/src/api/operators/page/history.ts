@@ -54,7 +54,7 @@ const SENTENCES = {
   retried: ({ isSkipped, replaces = [], result }) =>
     isSkipped ? ['done', 'An operator marked ' + replaces.map(nameOf).join(', ') + ' as done', { Result: result }] : ['', 'The saga was retried'],
   skipped: ({ result }, name) => ['done', 'An operator marked ' + name + ' as done', { Result: result }],
-  abandoned: ({ reason }) => ['failed', 'An operator gave the saga up: ' + reason],
+  abandoned: ({ reason }) => ['failed', 'The saga ended without compensation: ' + reason],
   finished: ({ ending }) => [BADGE_TONES[ending], 'The saga ended: ' + ending],
 };
 

@@ -36,22 +36,26 @@ async function readPage(after, isLatest) {
   const state = STATES.includes(view.state) ? view.state : undefined;
   if (state === undefined || isFiltered()) {
     const filters = { ...filtersOf(view), state };
-    return untilMatch(after, isLatest, async (after) => {
-      const { sagas, next } = await call('find', { ...filters, after, limit: PAGE_SIZE });
+    const read = async (after) => {
+      const { sagas, next } = await call('filter', { ...filters, after, limit: PAGE_SIZE + 1 });
       return { entries: sagas, next };
-    });
+    };
+    return firstPage(read, after, isLatest, ({ id }) => id);
   }
-  const found = await call('list', { state, after, limit: PAGE_SIZE + 1 });
-  const entries = found.slice(0, PAGE_SIZE);
-  return { entries, next: found.length > PAGE_SIZE ? entries.at(-1) : undefined };
+  const read = async (after) => ({ entries: await call('list', { state, after, limit: PAGE_SIZE + 1 }) });
+  return firstPage(read, after, isLatest);
 }
 
-/** The server scans a bounded part of the index per call, so a page can be empty and not the last. */
-async function untilMatch(after, isLatest, read) {
+/**
+ * Each read asks for more entries than a page holds, which shows whether another page follows. The
+ * server scans a bounded part of the index per call, so an answer can be empty and not the last.
+ */
+async function firstPage(read, after, isLatest, cursorOf = (entry) => entry) {
   for (;;) {
-    const found = await read(after);
-    if (found.entries.length > 0 || !found.next || !isLatest()) return found;
-    after = found.next;
+    const { entries, next } = await read(after);
+    if (entries.length > PAGE_SIZE) return { entries: entries.slice(0, PAGE_SIZE), next: cursorOf(entries[PAGE_SIZE - 1]) };
+    if (entries.length > 0 || !next || !isLatest()) return { entries, next };
+    after = next;
   }
 }
 
@@ -59,16 +63,17 @@ async function untilMatch(after, isLatest, read) {
 async function search(text, after, isLatest) {
   const exact = after === undefined ? await lookUp(text) : [];
   const read = async (after) => {
-    const { entries, next } = await call('search', { text, after, limit: PAGE_SIZE });
+    // One further entry makes up for the exact one, which is dropped.
+    const { entries, next } = await call('search', { text, after, limit: PAGE_SIZE + 2 });
     return { entries: [...exact, ...entries.filter(({ id }) => id !== text)], next };
   };
-  return untilMatch(after, isLatest, read);
+  return firstPage(read, after, isLatest);
 }
 
 async function lookUp(id) {
   // An id comes before all others that begin with it.
-  const { sagas } = await call('find', { prefix: id, limit: 1 }).catch((error) => {
-    // The text need not be a valid id.
+  const { sagas } = await call('filter', { prefix: id, limit: 1 }).catch((error) => {
+    // A user's own index may be unable to list ids. The scan works without that.
     if (error.status === 400) return { sagas: [] };
     throw error;
   });
@@ -153,7 +158,8 @@ function drawRows(entries) {
   );
   draw('names', [...sagaNames], () => [...sagaNames].map((value) => el('option', { value })));
   byId('none').hidden = entries.length > 0;
-  byId('none').textContent = view.search.trim() || isFiltered() ? 'No saga matches.' : 'None.';
+  const noMatch = view.search.trim() || isFiltered() ? 'No saga matches.' : 'None.';
+  byId('none').textContent = cursors.length > 1 ? 'There are no more.' : noMatch;
   byId('previous').disabled = cursors.length === 1;
   byId('next').disabled = !nextCursor;
   byId('page').textContent = 'Page ' + cursors.length;

@@ -31,7 +31,9 @@ const BODY = `<div id="refusal" role="alert" hidden><p></p><button id="dismiss">
 </main>`;
 
 const VIEW = `
-if (location.hash.length > 1) {
+/** A link can sign its holder in. The token is then taken out of the address. */
+function takeToken() {
+  if (location.hash.length <= 1) return;
   let token = location.hash.slice(1);
   try {
     token = decodeURIComponent(token);
@@ -45,6 +47,7 @@ const INPUTS = ['search', 'saga', 'prefix'];
 const view = {};
 
 function readAddress() {
+  takeToken();
   const query = new URLSearchParams(location.search);
   for (const [name, value] of Object.entries(DEFAULT_VIEW)) view[name] = query.get(name) ?? value;
   for (const name of INPUTS) byId(name).value = view[name];
@@ -94,12 +97,15 @@ async function refresh() {
   hideOtherSaga();
   const outcomes = await Promise.allSettled([showList(isLatest), showChosen(isLatest)]);
   if (!isLatest()) return;
+  // Otherwise a search that has failed would seem to go on.
+  if (outcomes[0].status === 'rejected') byId('none').hidden = true;
   const error = outcomes.find(({ status }) => status === 'rejected')?.reason;
   byId('problem').textContent = error?.message ?? '';
   document.body.classList.toggle('stale', error?.isDown === true);
 }`;
 
 const START = `
+// This also fires when only the fragment changes, which loads no new page.
 addEventListener('popstate', () => {
   readAddress();
   turnTo(cursors);
