@@ -29,7 +29,8 @@ const changed = git(
   '--',
   '*.md',
 );
-const files = changed.split('\n').filter((file) => isPage(file) && !file.startsWith('.'));
+// A changelog drops its old releases on purpose.
+const files = changed.split('\n').filter((file) => isPage(file) && !/^\.|CHANGELOG/.test(file));
 const before = new Map(files.map((file) => [file, git('show', `${commit}:${file}`)]));
 
 const lost = lostLinks(before, read, readMoves(ROOT));
