@@ -33,7 +33,7 @@ export function registryManifest(manifest, { repository, commit, folder }) {
 const CODE_OR_LINK = /^```.*?^```|(!\[[^\]]*)?\]\((?![a-z]+:|#)([^)\s]+)\)|`[^`\n]*`/gms;
 
 /** In the root's README, the sentence that the packages are unpublished leads to a block of commands. */
-const CLONE_COMMANDS = /^The packages are not on a public registry yet.*\n\n```sh\n[^`]*```/m;
+const CLONE_COMMANDS = /^The packages are not on a public registry yet.*\n\n```sh.*\n[^`]*```/m;
 const KIT_COMMANDS = `This is \`@ds/kit\`, which has all packages in one: import \`@ds/raft\` as \`@ds/kit/raft\`. It needs Node 26 or newer.
 
 \`\`\`sh

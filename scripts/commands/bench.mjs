@@ -22,7 +22,7 @@ export async function run([name, ...args]) {
   if (!isWrite && !known.includes(name)) {
     const usage =
       'usage: npm run bench -- PACKAGE [--rounds N] [--syncs] [--json]\n' +
-      '       npm run bench -- --write [PACKAGE… | PAGE.md…] [--saved]';
+      '       npm run bench -- --write [PACKAGE… | PAGE.md…] [--saved] [--only TEXT] [--headlines]';
     const wrong = !name || name.startsWith('-') ? '' : `There is no bench named '${name}'.\n`;
     throw new Stop(`${wrong}${usage}\nPackages with a bench: ${known.sort().join(', ')}.`);
   }

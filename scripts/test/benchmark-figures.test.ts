@@ -9,7 +9,7 @@ import {
   withFigures,
 } from '../../apps/bench/src/pages/blocks.ts';
 import { figuresOf, ratiosIn } from '../../apps/bench/src/pages/figures.ts';
-import { currentReadmes } from '../../apps/bench/src/pages/headlines.ts';
+import { pagesWithHeadlines, sentenceFor } from '../../apps/bench/src/pages/headlines.ts';
 import { ROOT } from '../setup/workspace.mjs';
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -20,9 +20,34 @@ const NODE = JSON.parse(read('package.json')).engines.node.match(/\d+/)[0];
 const PEERS = JSON.parse(read('apps/bench/peers/package.json')).dependencies;
 
 it('the READMEs repeat the figures of the benchmark pages', () => {
-  for (const [path, readme] of currentReadmes(read)) {
-    expect(read(path), `${path}: run npm run bench -- --write PACKAGE`).toBe(readme);
+  for (const [path, readme] of pagesWithHeadlines(read)) {
+    expect(read(path), `${path}: run npm run bench -- --write --headlines`).toBe(readme);
   }
+});
+
+describe('a headline', () => {
+  const row = { measure: 'put', ours: 3.04, peer: 'lmdb', theirs: 1.52, value: 2, isClear: true };
+
+  it.each([
+    ['thousand/s', '3,040 against 1,520 for LMDB, 2.0 times.'],
+    ['CPU ms', '3.04 ms against 1.52 ms for LMDB, 2.0 times.'],
+    ['% of requests', '3.04% against 1.52% for LMDB, 2.0 times.'],
+  ])('has the figures of its row in %s', (unit, sentence) => {
+    const template = '{ours} against {theirs} for {peer}, {ratio} times';
+    expect(sentenceFor(template, { ...row, unit })).toBe(sentence);
+  });
+
+  it('says when each side has won a round', () => {
+    expect(sentenceFor('{ours}', { ...row, unit: 'ms', isClear: false })).toBe(
+      '3.04 ms, which is no clear difference.',
+    );
+  });
+
+  it('is demanded for a row that has become the weakest', () => {
+    const slower = '| new row | ms | 9 | 1 | 0.01 (0.01 to 0.02) |\n| issue a timestamp as text |';
+    const changed = (path: string) => read(path).replace('| issue a timestamp as text |', slower);
+    expect(() => pagesWithHeadlines(changed)).toThrow(/clock.*"new row".*sentences\.ts/);
+  });
 });
 
 it.each(PAGES)('%s has figures from the present Node and peers only', (path) => {
@@ -79,10 +104,11 @@ describe('a block of figures', () => {
   });
 
   it('gives the ratios back, each with its measure and its peer', () => {
+    const ours = { unit: 'ms', ours: 1_235 };
     expect(ratiosIn(figuresOf(run, /./))).toEqual([
-      { measure: 'get', peer: 'one', value: 20, text: '20.0 (10.0 to 40.0)' },
-      { measure: 'get', peer: 'floor', value: 0.5, text: '0.50 (0.25 to 1.00)' },
-      { measure: 'put', peer: 'one', value: 2, text: '2.00 (1.00 to 4.00)' },
+      { ...ours, measure: 'get', peer: 'one', theirs: 24_690, value: 20, isClear: true },
+      { ...ours, measure: 'get', peer: 'floor', theirs: 617, value: 0.5, isClear: false },
+      { ...ours, measure: 'put', peer: 'one', theirs: 2_469, value: 2, isClear: false },
     ]);
   });
 
@@ -109,7 +135,7 @@ describe('a block of figures', () => {
     expect(page).toBe(`${start}\n$& new\n\n<!-- end -->\n\nText.\n`);
 
     const { command, ...block } = figuresIn(page)[0]!;
-    expect(block).toEqual({ rows: /^get/, heading: 'Reads', body: '$& new' });
+    expect(block).toEqual({ rows: /^get/, body: '$& new' });
     expect(argumentsOf(command)).toEqual(['x', '--rows', 'a b']);
   });
 });

@@ -1,9 +1,10 @@
 /** Checks that the docs' links, package lists and file references are current. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { publicPackages, ROOT } from '../setup/workspace.mjs';
+import { codeBlocks } from '../checks/example.mjs';
+import { members, publicPackages, ROOT } from '../setup/workspace.mjs';
 
 const page = (name: string): string => readFileSync(join(ROOT, name), 'utf8');
 
@@ -20,13 +21,27 @@ it('every relative link in the docs points to a file', () => {
   expect(broken).toEqual([]);
 });
 
-it('both READMEs list every package, and ARCHITECTURE.md gives each its layer', () => {
+it('packages/README.md lists every package, and ARCHITECTURE.md gives each its layer', () => {
   const names = publicPackages().map(({ name }) => name);
-  expect(names.filter((name) => !page('README.md').includes(`](packages/${name})`))).toEqual([]);
   expect(names.filter((name) => !page('packages/README.md').includes(`](${name})`))).toEqual([]);
   const [, layers = ''] = page('ARCHITECTURE.md').match(/## Layers\n.*?```\n(.*?)```/s) ?? [];
   const drawn = new Set(layers.match(/[\w-]+/g));
   expect(names.filter((name) => !drawn.has(name))).toEqual([]);
+});
+
+it('apps/README.md lists every app', () => {
+  const names = members('apps').map(({ dir }) => basename(dir));
+  expect(names.filter((name) => !page('apps/README.md').includes(`[\`${name}\`](`))).toEqual([]);
+});
+
+it('the tutorial shows the files of apps/compose/tutorial', () => {
+  const folder = 'apps/compose/tutorial';
+  const isProgram = (file: string): boolean => /\.(ts|mjs)$/.test(file);
+  const shown = codeBlocks(page('docs/compose.md'))
+    .map(({ info, code }) => [info.split(' title=')[1] ?? '', code] as const)
+    .filter(([file]) => isProgram(file));
+  const files = readdirSync(join(ROOT, folder)).filter(isProgram);
+  expect(new Map(shown)).toEqual(new Map(files.map((file) => [file, page(`${folder}/${file}`)])));
 });
 
 it('the journey of one put goes through files that are there', () => {

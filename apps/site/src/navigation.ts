@@ -85,7 +85,7 @@ export function sectionsOf(
     ),
   ];
   const packages = [
-    take('All packages', ['README.md', 'packages/README.md']),
+    take('All packages', ['README.md', 'packages/README.md', 'apps/README.md']),
     ...inListedOrder(foldersIn('packages'), pages).map((folder) => {
       const { title, items } = take(nameOf(folder), under(folder));
       const main = entries.find((entry) => entry.folder === folder);

@@ -1,6 +1,6 @@
 /**
- * Follows Getting started, the tutorials, Raft's runbook and each recipe as a reader would, in a project
- * that has only the packages of the page's `npm run pack` commands.
+ * Follows the README, Getting started, the tutorials, Raft's runbook and each recipe as a reader would,
+ * in a project that has only the packages of the page's `npm run pack` commands.
  *
  * A block with `title=NAME`, or whose first line is `// NAME.mjs`, is saved as that file. An `sh` block is
  * run, and must succeed. A `text` block is the exact output of the commands before it.
@@ -30,6 +30,10 @@ interface Part {
 const scratch = temporaryDirectory();
 const read = (page: string): string => readFileSync(join(ROOT, 'docs', page), 'utf8');
 const pagesIn = (folder: string): string[] => readdirSync(join(ROOT, 'docs', folder)).sort();
+
+it("the README's order resumes after it is killed", { timeout: TIMEOUT_MS }, () =>
+  follow('readme', ['../README.md']),
+);
 
 it('the programs of Getting started recover from being killed', { timeout: TIMEOUT_MS }, () =>
   follow('getting-started', ['getting-started.md']),
@@ -62,19 +66,25 @@ it("the members of Raft's tutorial fail over, and keep their data through the ru
   await follow('member', [`${RAFT_DOCS}/tutorial.md`], runbook);
 });
 
-it('the composed nodes fail over, join, retire, and keep their data through the runbook', {
+it('the ticket shop works from its first file to its backup, and keeps its data through the runbook', {
   timeout: TIMEOUT_MS,
 }, async (test) => {
   if (spawnSync('curl', ['--version']).error) unavailable(test, 'curl is not installed');
+  const shop = (commands: string, output: string): string =>
+    check(`node web-server.ts 3000 & W=$!\nready 3000\n${commands}\nkill $W; wait $W`, output);
+  const open = [
+    "ask 8101/events/gig -X PUT -d 'title=Gig&price=20&seats=3'",
+    'KEY=$(ask 3000/accounts -d email=ada@example.com)',
+    'ask 8101/upgrade/ada@example.com -X POST',
+  ].join('\n');
+  const hold = (id: number): string => `put 3000/holds/${id} 'event=gig&seats=1'`;
+  const pay = (id: number, card: string): string => `put 3000/holds/${id}/checkout card=${card}`;
   const runbook = runbookFor('ring', {
-    'Add a node': check('ask 8101/order/1', 'placed'),
-    'Restore a backup': check('ask 8101/order/2; ask 8102/pay/2', 'placed\nshipped 2'),
-    // The order after the backup is lost, and a web process continues the saga of the earlier one.
-    'Continue from a survivor': check(
-      'node web-server.ts 3000 & W=$!\nask 3000/pay/1; ask 8103/reserved\nkill $W; wait $W',
-      'shipped 1\n1',
-    ),
-    'Make one group of two': check('ask 8102/reserved', '1'),
+    'Add a node': shop(`${open}\n${hold(1)}\n${pay(1, 'good')}`, 'saved\nupgraded\nheld\npaid 20'),
+    'Restore a backup': shop(`${hold(2)}\n${hold(3)}\n${hold(4)}`, 'held\nheld\nsold-out'),
+    // The holds after the backup are lost, and the earlier checkout is still known.
+    'Continue from a survivor': shop(`${hold(4)}\n${pay(1, 'stolen')}`, 'held\nother-card'),
+    'Make one group of two': shop(pay(4, 'good'), 'paid 20'),
   });
   await follow('compose', ['compose.md'], runbook);
 });
@@ -172,6 +182,9 @@ function installTools(project: string): void {
   const modules = join(project, 'node_modules');
   mkdirSync(join(modules, '@types'));
   symlinkSync(join(ROOT, 'node_modules/@types/node'), join(modules, '@types/node'));
+  for (const name of ['express', '@types/express']) {
+    symlinkSync(join(ROOT, 'apps/compose/node_modules', name), join(modules, name));
+  }
   symlinkSync(join(ROOT, 'packages/cluster/node_modules/zod'), join(modules, 'zod'));
   symlinkSync(join(ROOT, 'node_modules/typescript-native/bin/tsc'), join(modules, '.bin/tsc'));
 }

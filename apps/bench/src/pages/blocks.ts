@@ -18,8 +18,6 @@ export interface FiguresBlock {
   /** The arguments of `npm run bench --`, as they are typed. */
   readonly command: string;
   readonly rows: RegExp;
-  /** The last heading above the block. */
-  readonly heading: string;
   readonly body: string;
 }
 
@@ -28,14 +26,9 @@ const FIGURES =
 const HEADLINES = /(?<=<!-- headlines -->\n)[\s\S]*?(?=<!-- end -->)/;
 
 export function figuresIn(page: string): FiguresBlock[] {
-  return Array.from(page.matchAll(FIGURES), ({ 2: pattern, 3: command, 4: body, index }) => ({
+  return Array.from(page.matchAll(FIGURES), ({ 2: pattern, 3: command, 4: body }) => ({
     command: command!,
     rows: new RegExp(pattern ?? ''),
-    heading:
-      page
-        .slice(0, index)
-        .match(/(?<=^#+ ).+/gm)
-        ?.at(-1) ?? '',
     body: body!.trim(),
   }));
 }

@@ -12,10 +12,14 @@ export interface Run {
 /** A line of a table that compares us with another contender. */
 export interface Ratio {
   readonly measure: string;
+  readonly unit: string;
+  readonly ours: number;
   readonly peer: string;
+  readonly theirs: number;
+  /** Above 1, ours is better. */
   readonly value: number;
-  /** Such as `4.43 (2.94 to 5.16)`. */
-  readonly text: string;
+  /** False if each side has won a round. */
+  readonly isClear: boolean;
 }
 
 /** The baseline that does only the unavoidable part of the work. It is no library, so it is not a peer. */
@@ -101,11 +105,21 @@ export function ratiosIn(figures: string): Ratio[] {
     );
   if (head?.at(-1) !== RATIO) return [];
 
-  let measure = '';
+  const numbersIn = (cell: string): number[] =>
+    Array.from(cell.replaceAll(',', '').matchAll(/[\d.]+/g), Number);
+  let first = head;
   return lines.flatMap((cells) => {
-    measure = cells[0] || measure;
-    const text = cells.at(-1)!;
-    const peer = (head[3] === 'Against' ? cells : head)[3]!;
-    return text === '' ? [] : [{ measure, peer, value: Number.parseFloat(text), text }];
+    if (cells[0] !== '') first = cells;
+    const [value, low, high] = numbersIn(cells.at(-1)!);
+    if (value === undefined) return [];
+    return {
+      measure: first[0]!,
+      unit: first[1]!,
+      ours: numbersIn(first[2]!)[0]!,
+      peer: (head[3] === 'Against' ? cells : head)[3]!,
+      theirs: numbersIn(cells.at(-2)!)[0]!,
+      value,
+      isClear: low! > 1 || high! < 1,
+    };
   });
 }

@@ -1,88 +1,82 @@
 /**
- * The figures that the READMEs repeat from a package's docs/benchmarks.md: its main use against the
- * best peer, and its weakest row.
+ * Writes the figures of each package's docs/benchmarks.md into the sentences that the READMEs and
+ * docs/benchmarks.md show: its main use against the best peer, and its weakest row. Pure.
  */
-import { markdownTable } from '../table.ts';
+import { figure } from '../table.ts';
 import { figuresIn, withHeadlines } from './blocks.ts';
 import { FLOOR, type Ratio, ratiosIn } from './figures.ts';
+import { OVERVIEW, PEER_NAMES, SENTENCES, type Sentences } from './sentences.ts';
 
-interface Headline {
-  readonly title: string;
-  /** The name of the main row. The first table that has it is meant. */
+interface Headlines {
   readonly main: string;
-  /** That row, for a reader who has not seen its page. */
-  readonly use: string;
+  readonly weakest: string;
 }
 
-const HEADLINES: Readonly<Record<string, Headline>> = {
-  raft: {
-    title: 'Raft',
-    main: 'object: puts, 64 callers',
-    use: 'puts from 64 callers, on three processes',
-  },
-  crdt: { title: 'CRDT `Document`', main: 'text, local edit', use: 'typing' },
-  hashring: { title: 'Hash ring', main: 'the owner among 3 nodes', use: "finding a key's owner" },
-  clock: {
-    title: 'Hybrid logical clock',
-    main: 'issue a timestamp as text',
-    use: 'issuing a timestamp as text',
-  },
-  saga: {
-    title: 'Sagas',
-    main: 'one process: orders, 64 in flight',
-    use: 'orders per second on PostgreSQL',
-  },
-  ratelimit: {
-    title: 'Rate limiter',
-    main: 'Express: added to a request, draft-8 headers',
-    use: 'the middleware in Express',
-  },
-  cache: { title: 'Local cache', main: 'misses, mean of all traces', use: 'misses on real traces' },
-  'storage-lsm': { title: 'LSM tree', main: 'durable put', use: 'a durable `put`' },
-  'storage-btree': { title: 'B+tree', main: 'get', use: 'a `get`' },
-};
-
-/** @returns each README that has headlines, by its path, with the figures of the present pages */
-export function currentReadmes(read: (path: string) => string): Map<string, string> {
-  const readmes = new Map<string, string>();
-  const lines = Object.entries(HEADLINES).map(([name, headline]) => {
-    const page = `packages/${name}/docs/benchmarks.md`;
-    const { main, weakest } = chosenRatios(page, read(page), headline);
-    const row = `“${weakest.measure}” in “${weakest.heading}”`;
-    const sentences = [
-      `For ${headline.use}, the ratio to ${main.peer} is ${main.text}; above 1, ours is better.`,
-      `The weakest row is ${row}, with ${weakest.text} against ${weakest.peer}.`,
-      'The brackets give the range over the rounds of the [benchmarks](docs/benchmarks.md).',
-    ];
-    const readme = `packages/${name}/README.md`;
-    readmes.set(readme, withHeadlines(read(readme), sentences.join(' ')));
-    return [
-      `[${headline.title}](${page})`,
-      `${headline.use}, against ${main.peer}: ${main.text}`,
-      `${row}, against ${weakest.peer}: ${weakest.text}`,
-    ];
-  });
-  const table = markdownTable(['Ours', 'Main use', 'Weakest row'], lines);
-  return readmes.set('README.md', withHeadlines(read('README.md'), table));
+/** @returns each page that has headlines, by its path, with the figures of the present tables */
+export function pagesWithHeadlines(read: (path: string) => string): Map<string, string> {
+  const bodies = new Map<string, string>();
+  const headlines = new Map<string, Headlines>();
+  const summary: string[] = [];
+  for (const [name, sentences] of Object.entries(SENTENCES)) {
+    const path = `packages/${name}/docs/benchmarks.md`;
+    const { main, weakest } = headlinesOf(path, read(path), sentences);
+    headlines.set(name, { main, weakest });
+    const both = `${main} The weakest result: ${lowerFirst(weakest)}`;
+    bodies.set(`packages/${name}/README.md`, both);
+    summary.push(`## ${sentences.title}`, `${both} [All results](../${path}).`);
+  }
+  const overview = (['main', 'weakest'] as const).flatMap((kind) =>
+    OVERVIEW[kind].map((name) => `- ${headlines.get(name)![kind]}`),
+  );
+  bodies.set('README.md', overview.join('\n')).set('docs/benchmarks.md', summary.join('\n\n'));
+  return new Map(Array.from(bodies, ([path, body]) => [path, withHeadlines(read(path), body)]));
 }
 
-function chosenRatios(
-  path: string,
-  page: string,
-  { main }: Headline,
-): { main: Ratio; weakest: Ratio & { heading: string } } {
-  const tables = figuresIn(page).map(({ body, heading }) =>
-    ratiosIn(body)
-      .filter(({ peer }) => peer !== FLOOR)
-      .map((ratio) => ({ ...ratio, heading })),
+function headlinesOf(path: string, page: string, sentences: Sentences): Headlines {
+  const [mainRow, mainSentence] = sentences.main;
+  const tables = figuresIn(page).map(({ body }) =>
+    ratiosIn(body).filter(({ peer }) => peer !== FLOOR),
   );
   const mains = tables
-    .map((ratios) => ratios.filter(({ measure }) => measure === main))
+    .map((ratios) => ratios.filter(({ measure }) => measure === mainRow))
     .find((ratios) => ratios.length > 0);
-  if (mains === undefined) throw new Error(`${path} has no row "${main}"`);
-  return { main: lowest(mains), weakest: lowest(tables.flat()) };
+  if (mains === undefined) throw new Error(`${path} has no row "${mainRow}"`);
+
+  const weakest = lowest(tables.flat());
+  const weakSentence = sentences.weak[weakest.measure];
+  if (weakSentence === undefined) {
+    throw new Error(
+      `the weakest row of ${path} is now "${weakest.measure}": give it a sentence in apps/bench/src/pages/sentences.ts, and run npm run bench -- --write --headlines`,
+    );
+  }
+  return {
+    main: sentenceFor(mainSentence, lowest(mains)),
+    weakest: sentenceFor(weakSentence, weakest),
+  };
 }
 
-function lowest<T extends Ratio>(ratios: readonly T[]): T {
+/** Fills in a sentence of sentences.ts, and ends it. */
+export function sentenceFor(template: string, row: Ratio): string {
+  const filled = template
+    .replace('{ours}', amount(row.ours, row.unit))
+    .replace('{theirs}', amount(row.theirs, row.unit))
+    .replace('{peer}', PEER_NAMES[row.peer] ?? row.peer)
+    .replace('{ratio}', row.value.toFixed(1));
+  return row.isClear ? `${filled}.` : `${filled}, which is no clear difference.`;
+}
+
+function amount(value: number, unit: string): string {
+  if (unit.startsWith('%')) return `${figure(value)}%`;
+  if (unit.startsWith('thousand/')) return figure(value * 1_000);
+  if (unit.startsWith('million/')) return `${figure(value)} million`;
+  if (unit.includes('/')) return figure(value);
+  return `${figure(value)} ${unit.replace(/^CPU /, '')}`;
+}
+
+function lowerFirst(text: string): string {
+  return text.charAt(0).toLowerCase() + text.slice(1);
+}
+
+function lowest(ratios: readonly Ratio[]): Ratio {
   return ratios.reduce((low, ratio) => (ratio.value < low.value ? ratio : low));
 }

@@ -4,7 +4,8 @@
  * by its path, and has no figures yet, gets them below each of its commands.
  *
  * Each run is saved in .ds/bench. `--saved` takes a command's saved run if there is one, which
- * resumes after an interruption, or applies a changed pattern of rows.
+ * resumes after an interruption, or applies a changed pattern of rows. `--only TEXT` runs only the
+ * commands that contain that text, and keeps the other tables. `--headlines` runs none.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -13,28 +14,34 @@ import { machine } from '../machine.ts';
 import { runProgram } from '../rounds.ts';
 import { argumentsOf, figuresIn, withEmptyFigures, withFigures } from './blocks.ts';
 import { figuresOf, type Run } from './figures.ts';
-import { currentReadmes } from './headlines.ts';
+import { pagesWithHeadlines } from './headlines.ts';
 
 const SAVED = '.ds/bench';
 const BENCH = fileURLToPath(new URL('../main.js', import.meta.url));
 
 const { values, positionals: names } = parseArgs({
-  options: { saved: { type: 'boolean' } },
+  options: { saved: { type: 'boolean' }, only: { type: 'string' }, headlines: { type: 'boolean' } },
   allowPositionals: true,
 });
 const read = (path: string): string => readFileSync(path, 'utf8');
 const runs = new Map<string, Promise<Run>>();
 
-for (const path of (names.length > 0 ? names : ['*']).flatMap(pagesOf)) {
+const paths = values.headlines ? [] : (names.length > 0 ? names : ['*']).flatMap(pagesOf);
+for (const path of paths) {
   const page = figuresIn(read(path)).length > 0 ? read(path) : withEmptyFigures(read(path));
   const bodies: string[] = [];
-  for (const { command, rows } of figuresIn(page)) {
-    bodies.push(figuresOf(await runs.getOrInsertComputed(command, runOf), rows));
+  for (const { command, rows, body } of figuresIn(page)) {
+    const isChosen = command.includes(values.only ?? '');
+    bodies.push(isChosen ? figuresOf(await runs.getOrInsertComputed(command, runOf), rows) : body);
   }
   writeFileSync(path, withFigures(page, bodies));
   console.error(`✓ ${path}`);
 }
-for (const [path, readme] of currentReadmes(read)) writeFileSync(path, readme);
+if (runs.size === 0 && !values.headlines) {
+  console.error(`No command on those pages contains '${values.only ?? ''}'.`);
+  process.exit(1);
+}
+for (const [path, page] of pagesWithHeadlines(read)) writeFileSync(path, page);
 
 function pagesOf(name: string): string[] {
   if (name.endsWith('.md')) return [name];

@@ -1,0 +1,28 @@
+import { once } from 'node:events';
+import type { CloseStack } from '@ds/resilience';
+import express, { type ErrorRequestHandler, type Router } from 'express';
+
+/** Without a majority of the nodes, a call waits until its signal aborts. */
+export const deadline = () => ({ signal: AbortSignal.timeout(30_000) });
+
+/** A field of a form as a number, or else 0, which the rules refuse. */
+export const numberOf = (field: unknown) => Number(field) || 0;
+
+const answerError: ErrorRequestHandler = (error, _request, response, next) => {
+  if (response.destroyed) return; // the client has gone
+  let reason = error.refusalCode;
+  if (error.code === 'SAGA_COMPENSATED') reason = error.message;
+  if (error.code === 'SAGA_ID_TAKEN') reason = 'other-card';
+  if (!reason) return next(error);
+  response.status(reason === 'not-found' ? 404 : 409).send(`${reason}\n`);
+};
+
+/** Serves until SIGTERM. Then requests get five seconds to end, and the parts five to close. */
+export async function serve(port: number, routes: Router, parts: Pick<CloseStack, 'close'>) {
+  const app = express().use(express.urlencoded(), routes, answerError);
+  const server = app.listen(port, '127.0.0.1');
+  await once(process, 'SIGTERM');
+  setTimeout(() => server.closeAllConnections(), 5_000).unref();
+  await server[Symbol.asyncDispose]();
+  await parts.close({ signal: AbortSignal.timeout(5_000) });
+}
