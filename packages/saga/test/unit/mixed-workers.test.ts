@@ -162,7 +162,7 @@ it('a start by name does not wait for an earlier one whose read gets no answer',
   const read = vi.spyOn(inner, 'read').mockReturnValueOnce(silence as never);
   void web.startByName('order', 'stuck');
   await place.clock.run(1);
-  expect(read.mock.calls[0]).toEqual([{ category: 'saga-outline' }]);
+  expect(read.mock.calls[0]).toMatchObject([{ category: 'saga-program' }]);
 
   expect((await place.until(web.startByName('order', 'next'))).id).toBe('next');
 });

@@ -133,12 +133,11 @@ it('a step that was assigned to a deleted worker does not count as interrupted',
   await until(Promise.all([client.close(), survivor.close()]));
 });
 
-it('short-lived clients do not take over from each other', async () => {
+it('short-lived clients leave no stream, and few records', async () => {
   const { journal, join, until } = await sharedJournal();
-  for (let client = 0; client < 5; client += 1) await until((await join([])).close());
-  const streams = [...(await until(workersIn(journal)))];
-  const heads = await until(Promise.all(streams.map((stream) => journal.head(stream))));
-  expect(heads).toEqual([2, 2, 2, 2, 2]);
+  for (let client = 0; client < 50; client += 1) await until((await join([])).close());
+  expect(await until(workersIn(journal))).toEqual(new Set());
+  expect((await until(Array.fromAsync(journal.read()))).flat().length).toBeLessThanOrEqual(16);
 });
 
 it('a deploy does not make a worker reread the inboxes that it has found empty', async () => {

@@ -8,7 +8,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { isConflict } from '../../store/journal-errors.ts';
-import { workerStreamOf } from '../../store/stream-names.ts';
+import { mailboxOf, workerStreamOf } from '../../store/stream-names.ts';
 import { type OwnerRecords, ownsSagas } from './deleted-owners.ts';
 import type { WorkerLiveness } from './worker-liveness.ts';
 
@@ -43,7 +43,7 @@ export class PastWorkers<Tx> {
 
   /** Makes no call of the journal unless something is due. */
   async prune(members: WorkerLiveness, { mayContinue, signal, isFull }: Pruning): Promise<void> {
-    const { journal, index, clock, leaseMs } = this.#options;
+    const { index, clock, leaseMs } = this.#options;
     if (isFull) this.#checked.clear();
 
     // Just after a takeover, a worker with an outdated view may still start a saga for that name.
@@ -67,7 +67,7 @@ export class PastWorkers<Tx> {
         if (!mayContinue()) return;
         if (unused.has(name)) this.#checked.add(name);
         const mayDelete = unused.has(name) && !(await ownsSagas(index, name));
-        if (mayDelete) await journal.deleteStream(workerStreamOf(name));
+        if (mayDelete) await this.#delete(name);
         else await this.#compact(members, name, signal);
       }
     };
@@ -89,6 +89,18 @@ export class PastWorkers<Tx> {
     return unused;
   }
 
+  /** The mailbox goes first, because only the worker's stream leads to it. */
+  async #delete(name: string): Promise<void> {
+    await this.#deleteMailbox(name);
+    await this.#options.journal.deleteStream(workerStreamOf(name));
+  }
+
+  /** Many workers were never notified, and a read is cheaper than a deletion. */
+  async #deleteMailbox(name: string): Promise<void> {
+    const { journal } = this.#options;
+    if ((await journal.head(mailboxOf(name))) > 0) await journal.deleteStream(mailboxOf(name));
+  }
+
   /** Drops a stream's heartbeats, notifications and earlier takeovers, if it has enough of them. */
   async #compact(members: WorkerLiveness, name: string, signal: AbortSignal): Promise<void> {
     const summary = members.summaryOf(name);
@@ -104,5 +116,6 @@ export class PastWorkers<Tx> {
       throw error;
     }
     await journal.retain(stream, { fromVersion: summary.version + 1 });
+    await this.#deleteMailbox(name);
   }
 }

@@ -6,14 +6,13 @@
  * a healthy worker its lease.
  */
 import type { Shutdown } from '@ds/internal';
-import { workerStreamOf } from '../../store/stream-names.ts';
+import { mailboxOf, workerStreamOf } from '../../store/stream-names.ts';
 import { restoreDeletedOwners } from './deleted-owners.ts';
 import type { Heartbeat } from './heartbeats.ts';
 import { PastWorkers, type PastWorkersOptions } from './past-workers.ts';
 import type { WorkerLiveness } from './worker-liveness.ts';
 
 export interface HousekeepingOptions<Tx> extends PastWorkersOptions<Tx> {
-  readonly sagas: () => readonly string[];
   readonly onError: (error: unknown) => void;
 }
 
@@ -46,7 +45,7 @@ export class WorkerHousekeeping<Tx> {
   afterHeartbeat({ number, endsPeriod }: Heartbeat): void {
     if (this.#closing.aborted) return;
     // Once per lease. Short-lived workers check too, so this begins with the first heartbeat.
-    if (number % 3 === 1 && this.#options.sagas().length > 0) {
+    if (number % 3 === 1) {
       this.#restoring ??= this.#reported(this.#restoreOwners()).then(
         () => (this.#restoring = undefined),
       );
@@ -72,8 +71,9 @@ export class WorkerHousekeeping<Tx> {
     const isFull = this.#isFullPruningDue;
     this.#isFullPruningDue = false;
     if (isFull) {
-      const own = workerStreamOf(this.#members().self);
-      await journal.retain(own, { maxAgeMs: KEPT_LEASES * leaseMs });
+      const { self } = this.#members();
+      await journal.retain(workerStreamOf(self), { maxAgeMs: KEPT_LEASES * leaseMs });
+      await journal.retain(mailboxOf(self), { maxAgeMs: leaseMs });
     }
 
     // A backlog is continued at the next heartbeat, on a fresh view of the workers.
