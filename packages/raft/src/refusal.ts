@@ -10,6 +10,12 @@ const SEPARATOR = '\0';
 /** Ends the text of a refusal that stands for `RAFT_DIVERGED`. No other text ends in it. */
 export const DIVERGED_SUFFIX = '\0RAFT_DIVERGED';
 
+/** The refusal code by which a {@link CommandTooLarge} reaches a client or a follower. */
+export const TOO_LARGE = '$too-large';
+
+/** A command that does not fit in an entry of the leader's log. */
+export class CommandTooLarge extends RangeError {}
+
 /** The options of a {@link CommandRefusal}. */
 export interface CommandRefusalOptions {
   /** JSON data, such as the number of items left. Above 1,024 characters it is left out, and the message says so. */
@@ -57,10 +63,8 @@ export function refusalText(thrown: unknown): string {
     .slice(0, MAX_MESSAGE_LENGTH)
     .replaceAll(SEPARATOR, ' ')
     .toWellFormed();
-  if (!(thrown instanceof CommandRefusal)) return message;
-  return (
-    message + SEPARATOR + JSON.stringify({ code: thrown.refusalCode, data: thrown.refusalData })
-  );
+  const { refusalCode: code, refusalData: data } = refusalFields(thrown);
+  return code === undefined ? message : message + SEPARATOR + JSON.stringify({ code, data });
 }
 
 function textOf(value: unknown): string {
@@ -85,6 +89,7 @@ export function refusalFrom(reason: string): Error {
 
 /** The options that give a `RaftError` the code and the data of what was thrown, if it has them. */
 export function refusalFields(thrown: unknown): { refusalCode?: string; refusalData?: unknown } {
+  if (thrown instanceof CommandTooLarge) return { refusalCode: TOO_LARGE };
   if (!(thrown instanceof CommandRefusal)) return {};
   return { refusalCode: thrown.refusalCode, refusalData: thrown.refusalData };
 }

@@ -45,6 +45,11 @@ const BAD_READINGS: readonly object[] = [
   { from: 1 },
 ];
 
+/** Four times the default size of a transport's message. */
+const LARGE_APPEND_BYTES = 4 * 2 ** 20;
+/** How closely the search for a journal's limit approaches it. */
+const LIMIT_PRECISION_BYTES = 16;
+
 export const validationRules: readonly RuleTest[] = [
   {
     title: 'rule 10: invalid input is rejected and changes nothing',
@@ -59,6 +64,33 @@ export const validationRules: readonly RuleTest[] = [
         expect(/^(Type|Range)Error$/.test(await rejection(read()))).toBe(true);
       }
       expect(await readAll(journal)).toEqual([]);
+    },
+  },
+  {
+    title: 'rule 10: a large append is stored whole, or else is a RangeError and changes nothing',
+    async run({ journal, expect }) {
+      const isStored = async (bytes: number): Promise<boolean> => {
+        const stream = `large/${bytes}`;
+        const record = { type: 'noted', data: new Uint8Array(bytes / 4) };
+        const append = journal.append([{ stream, records: count(4).map(() => record) }]);
+        const end = await append.then(
+          () => 'stored',
+          (error: Error) => error.name,
+        );
+        const found = [bytes, end, await journal.head(stream)];
+        expect(found).toEqual(end === 'stored' ? [bytes, end, 4] : [bytes, 'RangeError', 0]);
+        return end === 'stored';
+      };
+
+      // Several layers may have limits that differ only by a header, so bisect down to the lowest.
+      let fits = 0;
+      let exceeds = LARGE_APPEND_BYTES;
+      if (await isStored(exceeds)) return;
+      while (exceeds - fits > LIMIT_PRECISION_BYTES) {
+        const middle = (fits + exceeds) / 2;
+        if (await isStored(middle)) fits = middle;
+        else exceeds = middle;
+      }
     },
   },
   {

@@ -21,6 +21,7 @@ import type { MemberChange } from '../configuration/configuration.ts';
 import { isCount } from '../counts.ts';
 import type { ProposeOptions, ReadOptions } from '../interfaces/node.ts';
 import type { SessionTag } from '../log/entry.ts';
+import { CommandTooLarge } from '../refusal.ts';
 import { address, count, nodeId, WAIT } from '../validators.ts';
 
 const TAG: Fields<SessionTag> = {
@@ -47,7 +48,7 @@ export function checkedCommand(command: Uint8Array, maxBytes: number): Uint8Arra
   }
   if (command.length > maxBytes) {
     const text = `a command of ${command.length} bytes exceeds the limit of ${maxBytes}`;
-    throw new RangeError(text);
+    throw new CommandTooLarge(text);
   }
   return pooledCopy(command);
 }

@@ -23,8 +23,8 @@ type Ports = Pick<NodeEnvironment, 'transport' | 'clock' | 'random'> & {
   onProblem(problem: string): void;
 };
 
-export function simulatedWorld(): Settling {
-  const world = new World({ seed: 1 });
+export function simulatedWorld(maxMessageBytes?: number): Settling {
+  const world = new World({ seed: 1, ...(maxMessageBytes && { network: { maxMessageBytes } }) });
   onTestFinished(() => world.close());
   const problems: string[] = [];
   const until = (holds: () => boolean, withinMs = 30_000) => world.runUntil(holds, { withinMs });

@@ -1,11 +1,13 @@
 import { readFileSync } from 'node:fs';
+import { runSuite } from '@ds/clock/conformance';
+import { journalConformance } from '@ds/journal/conformance';
 import { openLsmStore } from '@ds/storage-lsm';
 import { expect, it } from 'vitest';
 import { connectRaftJournal, openRaftJournal, type RaftJournal } from '../../src/journal.ts';
 import { collect, FOUNDERS, simulatedWorld } from './group-world.ts';
 
-async function journalWorld() {
-  const simulated = simulatedWorld();
+async function journalWorld(maxMessageBytes?: number) {
+  const simulated = simulatedWorld(maxMessageBytes);
   const members: Record<string, RaftJournal> = {};
   for (const id of FOUNDERS) {
     members[id] = await simulated.add(id, (ports, { fileSystem }) =>
@@ -57,6 +59,25 @@ it('a conflict reaches a client as it reaches a member', async () => {
     await expect(settle(appending)).rejects.toMatchObject({ code: 'JOURNAL_CONFLICT' });
   }
 });
+
+it.each(['leader', 'follower', 'client'])(
+  'an oversized append of a %s is a RangeError, as the conformance suite requires',
+  async (role) => {
+    const { members, client, settle } = await journalWorld(2 ** 17);
+    await settle(client.append(write(0)));
+    const withRole = Object.values(members).find(({ member }) => member.status().role === role);
+    const journal = role === 'client' ? client : withRole!;
+
+    const create = () => ({ journal, close() {} });
+    const results = runSuite(
+      (runner) => void journalConformance({ ...runner, create }),
+      (title) => title.startsWith('rule 10: a large append'),
+    );
+    expect((await settle(results)).map(({ error }) => error)).toEqual([undefined]);
+    expect(await settle(journal.head(`large/${2 ** 17}`))).toBe(0);
+    expect(await settle(journal.head(`large/${2 ** 16}`))).toBe(4);
+  },
+);
 
 it('an aborted close reports the unconfirmed write, and still closes the member', async () => {
   const { world, members, client, settle } = await journalWorld();
