@@ -1,5 +1,6 @@
 /** The operator page, API and command line, against a worker with a parked saga. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +13,7 @@ import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { build } from 'esbuild';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 // @boundaries-ignore how tests start Chromium is decided once, at the root
@@ -20,6 +21,7 @@ import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
 import { countSagaRequests, sagaCounter } from '../../src/api/operators/counter.ts';
 import { NonRetryableError, openSagas, type Sagas, saga } from '../../src/index.ts';
 import * as operators from '../../src/operators.ts';
+import { sharedJournal } from './shared-journal.ts';
 
 const CANDIDATES = [process.env.CHROMIUM_PATH, '/usr/bin/chromium', '/usr/bin/chromium-browser'];
 const executablePath = CANDIDATES.find((path) => path !== undefined && existsSync(path));
@@ -269,6 +271,40 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     page.locator('#sagas :is(b, .badge)').allTextContents();
   const buttonsOf = (page: Page): Promise<string[]> =>
     page.locator('#problems button, #actions button').allTextContents();
+
+  it('shows a child that cannot run as compensated only once it has ended', async () => {
+    const { join, pass, until } = await sharedJournal();
+    const charge = saga('charge', async (ctx) => {
+      await ctx.step('hold', { run() {}, compensate() {} });
+      await ctx.receive('confirmed');
+    });
+    const purchase = saga('purchase', (ctx) => ctx.child('money', charge, undefined));
+    const payments = await join([charge]);
+    const shop = await join([purchase]);
+    await until(shop.start(purchase, 'p'));
+    await pass(1);
+    await until(payments.close());
+    await until(shop.cancel('p'));
+    await pass(1);
+
+    const shown = createServer(operatorPage({ sagas: shop, token })).listen(0, '127.0.0.1');
+    onTestFinished(() => {
+      shown.close().closeAllConnections();
+    });
+    await once(shown, 'listening');
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${(shown.address() as AddressInfo).port}/?id=p#${token}`);
+    await page.locator('#events').getByText('Compensation was ordered').waitFor();
+    expect(await page.locator('#events').innerText()).not.toContain('compensated');
+    expect(await page.locator('#lanes [data-tone=undone]').count()).toBe(0);
+    expect(await page.locator('#state').innerText()).toMatch(/^waiting.*is being compensated/s);
+    await page.locator('#events').getByText('money asked its child saga to stop').waitFor();
+
+    await join([charge]);
+    await pass(1);
+    await page.locator('#events').getByText('money is compensated').waitFor();
+    await page.locator('#events').getByText('The saga ended: compensated').waitFor();
+  });
 
   it('shows a parked saga, and compensates it', async () => {
     await park('order-3 <img src=x onerror=alert(1)>');

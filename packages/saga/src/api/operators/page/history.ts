@@ -30,7 +30,9 @@ const SENTENCES = {
     startsChild(step) ? ['', name + ' started its child saga'] : ['done', name + ' is done', { Result: result }],
   failed: (event, name) => [event.verdict === 'park' ? 'parked' : 'failed', name + ' failed: ' + event.error.message + '.' + afterFailure(event)],
   caught: ({ error, result }, name) => ['failed', name + ' failed for the last time: ' + error.message, { Fallback: result }],
-  compensated: (_, name) => ['undone', name + ' is compensated'],
+  // The compensation of a child's start only asks the child to stop. Its end is delivered later.
+  compensated: ({ step }, name) =>
+    startsChild(step) ? ['', name + ' asked its child saga to stop'] : ['undone', name + ' is compensated'],
   'compensation-failed': (event, name) => ['undo-failed', 'Compensating ' + name + ' failed: ' + event.error.message + '.' + afterFailure(event)],
   chosen: ({ branch }, name) => ['done', name + ' chose ' + branch],
   entered: ({ input }, name) => ['', name + ' began', { Input: input }],
@@ -40,6 +42,7 @@ const SENTENCES = {
   signalled: ({ name, payload }) => ['', 'The signal ' + name + ' arrived', { Payload: payload }],
   received: (_, name) => ['done', name + ' received its signal'],
   delivered: ({ name: signal, result, error }, name) => {
+    if (error?.name === 'SAGA_COMPENSATED') return ['undone', name + ' is compensated: ' + error.message];
     if (error) return ['failed', name + ' failed: ' + error.message];
     return signal ? ['done', 'The signal ' + signal + ' was received', { Payload: result }] : ['done', name + ' is done', { Result: result }];
   },
