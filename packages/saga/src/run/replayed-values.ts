@@ -1,7 +1,7 @@
 /** What a saga's function gets for a recorded outcome. It is the same before and after a restart. */
+import { revived } from '../core/ending-error.ts';
 import type { Operation, RecordedError } from '../core/history.ts';
 import { SagaError, type SagaErrorCode } from '../definition/errors.ts';
-import { NonRetryableError } from '../definition/non-retryable-error.ts';
 
 /** Recorded values are frozen and shared, but the function may change what it is given. */
 export function mutableCopy(value: unknown): unknown {
@@ -9,14 +9,13 @@ export function mutableCopy(value: unknown): unknown {
 }
 
 export function errorFromRecord(
-  { name, message, code, thrownAs = name }: RecordedError,
+  record: RecordedError,
   isRefused: boolean | undefined,
   { kind, step, id }: Operation,
 ): Error {
+  const { name, message, thrownAs = name } = record;
   if (kind === 'child' && thrownAs.startsWith('SAGA_')) {
     return new SagaError(thrownAs as SagaErrorCode, message, { id, step });
   }
-  const error =
-    isRefused && name === 'Refusal' ? new NonRetryableError(message) : new Error(message);
-  return Object.assign(error, { name: thrownAs }, code !== undefined && { code });
+  return revived(record, isRefused === true);
 }
