@@ -82,6 +82,7 @@ describe('a child whose steps have compensations', () => {
   const timeOut = () => Promise.reject(new Error('timed out'));
   const inDoubt = { run: timeOut, compensate() {}, retry: { attempts: 1 } };
   const ignore = (): null => null;
+  const reserve = (ctx: SagaContext) => ctx.step('reserve', { run() {}, compensate() {} });
   const halfDone = saga('half-done', async (ctx, isLast: boolean = false) => {
     if (isLast) throw new Error('no stock');
     return ctx.continueAsNew(true);
@@ -96,14 +97,37 @@ describe('a child whose steps have compensations', () => {
       (ctx) => ctx.child('c', halfDone, false, { compensate() {} }).catch(ignore),
     ],
     [
+      'has passed a pivot since',
+      'SAGA_PARKED',
+      (ctx) => reserve(ctx).then(() => ctx.pivot('confirm', { run() {} })),
+    ],
+    [
+      'has continued as new twice since',
+      'SAGA_PARKED',
+      async (ctx, round = 1) => {
+        if (round === 1) await reserve(ctx);
+        return round < 3 ? ctx.continueAsNew(round + 1) : 'done';
+      },
+    ],
+    [
+      'has reached none of them in any round',
+      'SAGA_COMPENSATED',
+      async (ctx, round = 1) =>
+        round < 2 ? ctx.continueAsNew(2) : ctx.pivot('mail', { run() {} }),
+    ],
+    [
       'has only caught a refusal',
       'SAGA_COMPENSATED',
       (ctx) => ctx.step('s', { ...inDoubt, run: decline }).catch(ignore),
     ],
-  ] satisfies [string, string, (ctx: SagaContext) => Promise<unknown>][])(
+  ] satisfies [string, string, (ctx: SagaContext, round?: number) => Promise<unknown>][])(
     'and which %s ends its parent with %s',
     async (_, code, body) => {
-      const child = saga('child', (ctx: SagaContext): Promise<unknown> => body(ctx));
+      const child = saga(
+        'child',
+        (ctx: SagaContext, round?: number): Promise<unknown> =>
+          (body as (...args: unknown[]) => Promise<unknown>)(ctx, round),
+      );
       const order = saga('order', async (ctx) => {
         await ctx.child('tea', child, undefined);
         await ctx.pivot('charge', { run: decline });
@@ -126,13 +150,13 @@ describe('a child whose steps have compensations', () => {
     expect((await errorOf(place.until(sagas.result('o')))).message).toContain("the child 'tea'");
   });
 
-  it("needs no compensate after its own pivot, or its parent's", async () => {
+  it("needs no compensate after its parent's pivot", async () => {
     const final = saga('final', async (ctx) => {
       await ctx.step('reserve', { run() {}, compensate() {} });
       await ctx.pivot('ship', { run() {} });
     });
     const order = saga('order', async (ctx) => {
-      await ctx.child('first', final, undefined);
+      await ctx.child('first', final, undefined, { compensate: null });
       await ctx.pivot('charge', { run() {} });
       return ctx.child('second', line, undefined);
     });
