@@ -4,6 +4,8 @@ import type { RunCore } from '../core/run-core.ts';
 
 export const FOREIGN =
   'its function has awaited something other than its context, or has called the context from a step; move that into the run of a step';
+export const CALLED_AFTER_END =
+  'has called its context after its end, so that call was dropped; await every helper, and move what it awaits besides the context into the run of a step';
 export const BUG = 'its function has a bug; deploy a fix and retry, or compensate the saga';
 export const NOT_RETURNED =
   'its function has called ctx.continueAsNew, but has not returned the result';

@@ -8,6 +8,7 @@ import type { SagaEvent } from '../../core/history.ts';
 import type { RunCore } from '../../core/run-core.ts';
 import { titleOf } from '../../definition/outline.ts';
 import type { Definition } from '../../definition/steps.ts';
+import { CALLED_AFTER_END, FOREIGN } from '../../run/parking-reasons.ts';
 import { canRun, type Worker } from '../execution/worker.ts';
 
 /** Whether no worker has the definition, and none that had it may only be restarting. */
@@ -32,13 +33,21 @@ export function parkingForMissingCode<Tx>(worker: Worker<Tx>, core: RunCore): Sa
   return [{ type: 'stranded', reason: worker.definitions.unknown(name, version, id).message }];
 }
 
-/** Parks a saga whose function has broken a rule, if this worker still runs that round of it. */
-export function parkFunction<Tx>(worker: Worker<Tx>, faulty: RunCore, reason: string): void {
-  if (worker.runs.isClosing) return;
-  const { id, keyRound } = faulty;
+/**
+ * A function has called its context outside a turn. That parks the saga, if this worker still runs that
+ * round of it. If the round is over, the call's work is lost, and can only be reported.
+ */
+export function onStrayCall<Tx>(worker: Worker<Tx>, faulty: RunCore): void {
+  const { runs, ownership, histories } = worker;
+  if (runs.isClosing) return;
+  const { id, keyRound, definition } = faulty;
   const produce = (core: RunCore): SagaEvent[] => {
-    const isOwn = core.owner === worker.ownership.name && core.keyRound === keyRound;
-    return isOwn && !core.ending && !core.parkedAsWhole ? [{ type: 'stranded', reason }] : [];
+    if (core.ending || core.keyRound !== keyRound) {
+      histories.alerts.report(definition.name, id, CALLED_AFTER_END);
+      return [];
+    }
+    const mayPark = core.owner === ownership.name && !core.parkedAsWhole;
+    return mayPark ? [{ type: 'stranded', reason: FOREIGN }] : [];
   };
-  worker.runs.append(id, produce).catch(worker.histories.recordError);
+  runs.append(id, produce).catch(histories.recordError);
 }
