@@ -22,7 +22,13 @@ function removeScratch(): void {
 
 beforeAll(() => {
   removeScratch();
-  for (const folder of ['.', 'packages/otel', 'packages/crdt', 'packages/storage']) {
+  for (const folder of [
+    '.',
+    'packages/otel',
+    'packages/crdt',
+    'packages/storage',
+    'packages/sim',
+  ]) {
     linkPackages(scratchOf(join(ROOT, folder)));
   }
 });
@@ -74,7 +80,7 @@ function pagesOf(folder: string): string[] {
   );
 }
 
-/** The docs of the root, @ds/otel and @ds/crdt may use every package, without depending on it. */
+/** The docs of the root and of a few packages may use every package, without depending on it. */
 function linkPackages(scratch: string): void {
   mkdirSync(join(scratch, 'node_modules/@ds'), { recursive: true });
   for (const { manifest, dir } of members('packages')) {
