@@ -11,7 +11,7 @@ export const numberOf = (field: unknown) => Number(field) || 0;
 const answerError: ErrorRequestHandler = (error, _request, response, next) => {
   if (response.destroyed) return; // the client has gone
   let reason = error.refusalCode;
-  if (error.code === 'SAGA_COMPENSATED') reason = error.message;
+  if (error.code === 'SAGA_COMPENSATED') reason = error.cause.refusalCode ?? error.cause.message;
   if (error.code === 'SAGA_ID_TAKEN') reason = 'other-card';
   if (!reason) return next(error);
   response.status(reason === 'not-found' ? 404 : 409).send(`${reason}\n`);

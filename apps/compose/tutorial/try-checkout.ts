@@ -14,6 +14,6 @@ for (const card of ['good', 'stolen']) {
   const hold = { account: 'ada', id: card };
   await db.propose(['hold', { ...hold, event: 'gig', seats: 2 }]);
   const run = await sagas.start(checkout, card, { hold, card });
-  console.log(await run.result().catch((error) => error.message));
+  console.log(await run.result().catch((error) => error.cause.message));
   console.log(await db.query(['free', 'gig']), 'free');
 }
