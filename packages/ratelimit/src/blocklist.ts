@@ -27,28 +27,28 @@ class Ends implements Usage {
 export class Blocklist {
   /** Every decision reads this, so it is kept up to date instead of computed. */
   isEmpty = true;
+  readonly slots: Slots;
   readonly #ends = new Ends();
-  readonly #slots: Slots;
 
   constructor(maxKeys: number) {
-    this.#slots = new Slots(this.#ends, maxKeys);
+    this.slots = new Slots(this.#ends, maxKeys);
   }
 
   /** Remaining block time in ticks, or 0. Skips the lookup while no key is blocked. */
   left(key: string, now: number): number {
-    return this.isEmpty ? 0 : this.#ends.used(this.#slots.find(key), now);
+    return this.isEmpty ? 0 : this.#ends.used(this.slots.find(key), now);
   }
 
   block(key: string, now: number, ticks: number): void {
-    this.#ends.set(this.#slots.claim(key, now), now + ticks);
+    this.#ends.set(this.slots.claim(key, now), now + ticks);
     this.isEmpty = false;
   }
 
   unblock(key: string): void {
     if (this.isEmpty) return;
-    const slot = this.#slots.find(key);
-    if (slot !== NO_SLOT) this.#slots.release(slot);
-    this.isEmpty = this.#slots.keys === 0;
+    const slot = this.slots.find(key);
+    if (slot !== NO_SLOT) this.slots.release(slot);
+    this.isEmpty = this.slots.keys === 0;
   }
 }
 

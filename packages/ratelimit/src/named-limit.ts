@@ -69,6 +69,14 @@ export class NamedLimit {
     this.#byPeriod.set(period, counts);
     return counts;
   }
+
+  /** The keys that are blocked, and some whose block has ended. Blocks may change meanwhile. */
+  *blockedKeys(): Generator<string> {
+    for (let slot = 1; slot <= (this.#blocks?.slots.last ?? 0); slot += 1) {
+      const key = this.#blocks!.slots.keyAt(slot);
+      if (key !== undefined) yield key;
+    }
+  }
 }
 
 /**

@@ -6,25 +6,24 @@ import { NAME } from '../interfaces/validators.ts';
 import { CacheServer } from './cache-server.ts';
 import type { LeaderCall } from './leader-call-grants.ts';
 import type { LeaderServerParts } from './leader-calls.ts';
-import { LimiterServer } from './limiter-server.ts';
-
-/** The service with which a leader copies state to its followers. */
-const MIRROR = 'mirror';
+import { COPY, LimiterServer, MIRROR, type Send } from './limiter-server.ts';
 
 /** Beyond it, the least recently used cache is emptied. */
 const MAX_CACHES = 100;
 
 export class SharedState {
   readonly #parts: LeaderServerParts;
-  readonly #limiters: LimiterServer;
+  readonly #send: Send;
+  /** Absent until a limiter is used, because it exchanges messages. */
+  #limiterServer: LimiterServer | undefined;
   readonly #caches = new Cache<string, CacheServer>({ maxEntries: MAX_CACHES, policy: 'lru' });
   readonly #unsubscribe: () => void;
   /** The term in which the caches were filled. */
   #term = 0;
 
-  constructor(parts: LeaderServerParts, send: (to: string, call: LeaderCall) => Promise<unknown>) {
+  constructor(parts: LeaderServerParts, send: Send) {
     this.#parts = parts;
-    this.#limiters = new LimiterServer(parts, (to, copy) => send(to, [MIRROR, ...copy]));
+    this.#send = send;
     this.#unsubscribe = parts.node.onChange(({ role }) => {
       if (role !== 'leader') this.#caches.clear();
     });
@@ -32,6 +31,14 @@ export class SharedState {
 
   async answer([service, ...given]: LeaderCall, signal: AbortSignal): Promise<unknown> {
     if (service === MIRROR) return this.#limiters.mirror(given);
+    if (service === COPY) return this.#limiters.answerMember(given);
+
+    const needsCounts = service === 'limiter' || (service === 'ping' && given[0] === 'limiter');
+    if (needsCounts && !this.#limiters.isComplete) {
+      await this.#limiters.recover();
+      // Its caller may have repeated it by now.
+      signal.throwIfAborted();
+    }
     const term = this.#leadingTerm();
     if (service === 'ping') return null;
     if (service === 'limiter') return this.#limiters.answer(given);
@@ -45,10 +52,19 @@ export class SharedState {
     throw new RaftError('RAFT_NOT_LEADER', 'the leader changed during the call');
   }
 
+  async handOver(): Promise<void> {
+    await this.#limiterServer?.handOver();
+  }
+
   close(): void {
     this.#unsubscribe();
-    this.#limiters.close();
+    this.#limiterServer?.close();
     this.#caches.clear();
+  }
+
+  get #limiters(): LimiterServer {
+    this.#limiterServer ??= new LimiterServer(this.#parts, this.#send);
+    return this.#limiterServer;
   }
 
   #leadingTerm(): number {

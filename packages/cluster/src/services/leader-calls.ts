@@ -5,7 +5,7 @@
  * This is the only code for them that every member loads. The rest is imported at the first call.
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
-import { FailingPeers } from '@ds/internal';
+import { FailingPeers, orAborted } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { ClusterError } from '../errors.ts';
@@ -14,7 +14,7 @@ import { type LeaderCall, type LeaderRequest, requireNeedOf } from './leader-cal
 import type { SharedState } from './leader-call-server.ts';
 
 export interface LeaderCaller {
-  /** Retries only while the call has had no effect. */
+  /** Retries while the call has had no effect, and a cache's call also if its outcome is unknown. */
   ask(call: LeaderRequest, timeoutMs: number, signal?: AbortSignal): Promise<unknown>;
   /** The error of every call, while the members refuse this client's token. */
   readonly refusal?: (() => Error | undefined) | undefined;
@@ -47,8 +47,8 @@ export class LeaderServer implements LeaderCaller {
   readonly #parts: LeaderServerParts;
   readonly #members: Requests<LeaderCall, unknown>;
   readonly #clients: Requests<LeaderCall, unknown> | undefined;
+  readonly #resigned = new AbortController();
   #state: Promise<SharedState> | undefined;
-  #isClosed = false;
 
   constructor(parts: LeaderServerParts) {
     const { transport, access, clock } = parts;
@@ -56,7 +56,9 @@ export class LeaderServer implements LeaderCaller {
     // The start time distinguishes this member's requests from those before its restart.
     const random = (): number => (Math.abs(clock.now()) % 2 ** 44) / 2 ** 44;
     this.#members = openRequests({ transport, clock, random });
-    this.#members.serve((_from, call, { signal }) => this.#answer(call, signal));
+    this.#members.serve((_from, call, { signal }) =>
+      this.#untilResigned(call, () => this.#answer(call, signal)),
+    );
     this.#clients = access.checked && openRequests({ transport: access.checked, clock, random });
     this.#clients?.serve(async (from, call, { signal }) => {
       const rights = access.rightsOf(from);
@@ -70,33 +72,60 @@ export class LeaderServer implements LeaderCaller {
   }
 
   ask(call: LeaderCall, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
-    return retrying(this.#parts.clock, timeoutMs, signal, (limit) => this.#route(call, limit));
+    const { clock } = this.#parts;
+    return retrying(clock, call, timeoutMs, signal, (limit) => this.#route(call, limit));
   }
 
+  /**
+   * Hands the counts of limiters on, and from then on sends every caller to another member. Call it
+   * before the Raft node closes, so that the next leader has the last counts. Never rejects.
+   */
+  async resign(): Promise<void> {
+    // A failed import was reported to its callers.
+    const state = await this.#state?.catch(() => undefined);
+    await state?.handOver();
+    this.#resigned.abort(new RaftError('RAFT_NOT_LEADER', 'this member is closed'));
+    state?.close();
+  }
+
+  /** Call it after the Raft node has closed. Until then calls arrive, which would get no answer. */
   close(): void {
-    this.#isClosed = true;
     this.#members.close();
     this.#clients?.close();
-    // A failed import was reported to its callers.
-    void Promise.allSettled([this.#state?.then((state) => state.close())]);
   }
 
-  async #route(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
-    const { self, leader } = this.#parts.node.status();
-    if (leader === undefined) throw new RaftError('RAFT_NOT_LEADER', `'${self}' knows no leader`);
-    if (leader === self) return this.#answer(call, signal);
-    return this.#members.request(leader, call, { timeoutMs: FORWARD_MS, signal });
+  #route(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
+    return this.#untilResigned(call, async () => {
+      const { self, leader } = this.#parts.node.status();
+      if (leader === undefined) throw new RaftError('RAFT_NOT_LEADER', `'${self}' knows no leader`);
+      if (leader === self) return this.#answer(call, signal);
+      try {
+        return await this.#members.request(leader, call, { timeoutMs: FORWARD_MS, signal });
+      } catch (cause) {
+        // A client would get only the code of this request's failure, and not repeat the call.
+        if (Object(cause).remoteCode !== 'RAFT_NOT_LEADER') throw cause;
+        throw new RaftError('RAFT_NOT_LEADER', (cause as Error).message, { cause });
+      }
+    });
+  }
+
+  /** A call that has begun is given up only if its caller may repeat it. */
+  #untilResigned(call: LeaderCall, begin: () => Promise<unknown>): Promise<unknown> {
+    const { signal } = this.#resigned;
+    if (signal.aborted) return Promise.reject(signal.reason);
+    return isRepeatable(call) ? orAborted(begin(), signal) : begin();
   }
 
   async #answer(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
-    if (this.#isClosed) throw new RaftError('RAFT_NOT_LEADER', 'this member is closed');
-    const send = (to: string, request: LeaderCall): Promise<unknown> =>
-      this.#members.request(to, request, { timeoutMs: FORWARD_MS });
+    const send = (to: string, request: LeaderCall, timeoutMs = FORWARD_MS): Promise<unknown> =>
+      this.#members.request(to, request, { timeoutMs });
     const { sharedStateModule } = this.#parts;
     this.#state ??= Promise.resolve(sharedStateModule ?? import('./leader-call-server.ts')).then(
       ({ SharedState }) => new SharedState(this.#parts, send),
     );
-    return (await this.#state).answer(call, signal);
+    const state = await this.#state;
+    this.#resigned.signal.throwIfAborted();
+    return state.answer(call, signal);
   }
 }
 
@@ -119,7 +148,7 @@ export function connectToLeader(
   return {
     ask(call, timeoutMs, signal) {
       let attempts = 0;
-      return retrying(ports.clock, timeoutMs, signal, async (limit) => {
+      return retrying(clock, call, timeoutMs, signal, async (limit) => {
         if (refusal?.()) throw refusal();
         const peers = [...ports.transport.peers()];
         const connected = servers().filter((member) => peers.includes(member));
@@ -141,8 +170,14 @@ export function connectToLeader(
   };
 }
 
+/** A cache's calls may take effect twice. A limiter's would count twice. */
+function isRepeatable([service]: LeaderCall): boolean {
+  return service === 'cache' || service === 'ping';
+}
+
 async function retrying(
   clock: Clock,
+  call: LeaderCall,
   timeoutMs: number,
   signal: AbortSignal | undefined,
   attempt: (signal: AbortSignal) => Promise<unknown>,
@@ -158,7 +193,8 @@ async function retrying(
         // Callers find a denial at the end of the chain of causes, so it has none of its own.
         throw new ClusterError(code, (error as Error).message);
       }
-      if (code !== 'RAFT_NOT_LEADER' && code !== 'REQUEST_UNREACHABLE') throw error;
+      const hadNoEffect = code === 'RAFT_NOT_LEADER' || code === 'REQUEST_UNREACHABLE';
+      if (!hadNoEffect && !(code === 'REQUEST_INTERRUPTED' && isRepeatable(call))) throw error;
     }
   }
 }

@@ -9,7 +9,7 @@ import { IdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, type SagaContext, saga } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 // @boundaries-ignore a whole cluster would take seconds to serve a thousand names
-import { LimiterServer } from '../../../../../packages/cluster/src/services/limiter-server.ts';
+import { LimiterTable } from '../../../../../packages/cluster/src/services/limiter-table.ts';
 import { closedLater } from '../parts/histories.ts';
 
 /** Makes the request with this key, and resolves to whether it took effect. */
@@ -69,13 +69,10 @@ function runPerSignal(kind: 'builder' | 'function', route: 'signal' | 'signalWit
 
 /** The cluster's leader, with a name for each key. */
 function leaderLimits(): (name: string, ...call: unknown[]) => boolean {
-  const clock = new ManualClock();
-  const server = closedLater(new LimiterServer({ clock, node: NO_FOLLOWERS } as never, NO_SEND));
+  const table = new LimiterTable(new ManualClock());
   const policy = readPolicy(ONCE_A_DAY);
-  return (name, ...call) => server.answer([limiterId(name, policy), ...call])?.allowed === true;
+  return (name, ...call) => table.apply([limiterId(name, policy), ...call])?.allowed === true;
 }
-const NO_FOLLOWERS = { status: () => ({ self: 'a', configuration: { voters: ['a'] } }) };
-const NO_SEND = async (): Promise<void> => {};
 
 export const GUARDS: Readonly<Record<string, Guard>> = {
   "a record's id": {

@@ -1,0 +1,64 @@
+/** The counts of limiters and the deletions of caches, while the members of a simulated cluster restart. */
+import { sleep } from '@ds/clock';
+import { describe, expect, it } from 'vitest';
+import type { ClusterHandle } from '../../src/index.ts';
+import { serviceContexts } from '../../src/services/service-context.ts';
+import { openCache, openRateLimiter } from '../../src/services.ts';
+import { ALGORITHMS, RULES, Service } from './service-restarts.ts';
+
+it.each(Object.keys(RULES))('%s', (name) => RULES[name]!());
+
+it.each(ALGORITHMS)('%s decides after a rolling restart as it would without', async (algorithm) => {
+  const decisionsAfter = async (restarts: boolean) => {
+    await using service = await Service.start({ limit: 10, per: 'hour', algorithm });
+    const { world, limiter } = service;
+    const until = (minute: number) => world.runFor(minute * 60_000 - world.now);
+    await service.run(limiter.decide('ada', 3));
+    await until(1);
+    await service.run(limiter.decide('ada', { cost: 9, limit: 20 }));
+    if (restarts) await service.restartAll();
+    await until(2);
+    const calls = [0, 1, 9].map((cost) => limiter.peek('ada', { cost, limit: 12 }));
+    return await service.run(Promise.all(calls));
+  };
+  const rounded = (decisions: Awaited<ReturnType<typeof decisionsAfter>>) =>
+    decisions.map(({ allowed, remaining, retryAfterMs, resetAfterMs }) => {
+      return [allowed, remaining, Math.round(retryAfterMs / 1e4), Math.round(resetAfterMs / 1e4)];
+    });
+  expect(rounded(await decisionsAfter(true))).toEqual(rounded(await decisionsAfter(false)));
+});
+
+describe.each([1, 2, 3])('during a rolling restart (seed %i)', (seed) => {
+  /** Repeats `call` every few milliseconds while all members restart, and returns the outcomes. */
+  async function during<T>(service: Service, caller: ClusterHandle, call: () => Promise<T>) {
+    const calls: Promise<PromiseSettledResult<T>[]>[] = [];
+    let isOver = false;
+    const calling = (async () => {
+      for (; !isOver; await sleep(serviceContexts.get(caller)!.clock, 3)) {
+        calls.push(Promise.allSettled([call()]));
+      }
+    })();
+    await service.restartAll();
+    isOver = true;
+    await service.run(calling);
+    return (await service.run(Promise.all(calls))).flat();
+  }
+
+  it('no deletion of a cache rejects', async () => {
+    await using service = await Service.start(undefined, seed);
+    const cache = await service.run(openCache(service.client, 'users'));
+    const outcomes = await during(service, service.client, () => cache.delete('ada'));
+    expect(outcomes.length).toBeGreaterThan(20);
+    expect(outcomes.filter(({ status }) => status === 'rejected')).toEqual([]);
+  });
+
+  it('each allowed request stays counted', async () => {
+    await using service = await Service.start(undefined, seed);
+    const policy = { limit: 1e6, per: 'day', algorithm: 'fixed-window' } as const;
+    const limiter = await service.run(openRateLimiter(service.client, 'busy', policy));
+    const outcomes = await during(service, service.client, async () => limiter.decide('ada'));
+    expect(outcomes.filter(({ status }) => status === 'rejected')).toEqual([]);
+    const used = 1e6 - (await service.run(limiter.peek('ada', 0))).remaining;
+    expect(used).toBe(outcomes.length);
+  });
+});
