@@ -1,16 +1,21 @@
 /**
  * The rate limits that the gateways share. A hash ring assigns each caller's token bucket to one
- * gateway, which leases tokens to the others.
+ * gateway, which leases tokens to the others. A gateway leaves that ring before it closes, and joins it
+ * again when it starts (gateway-ring.ts). The counts follow their keys.
  *
- * The ring does not change when that owner is unreachable. Refusing its callers would turn the loss of
+ * The ring does not change when an owner is unreachable. Refusing its callers would turn the loss of
  * one gateway into an outage, so the other gateways divide one limit among themselves instead.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { HashRing } from '@ds/hashring';
 import { type AsyncLimiter, type Decision, RateLimiter } from '@ds/ratelimit';
 import { DistributedLimiter, type LimiterService, serveLimiters } from '@ds/ratelimit/distributed';
 import type { Transport } from '@ds/transport';
 import type { Plan, Settings } from '../settings/settings.ts';
+import { GatewayRing } from './gateway-ring.ts';
+
+/** The time in which the other gateways notice a new ring, and pull the counts of their new keys. */
+const HAND_OVER_MS = 1_000;
 
 /**
  * The limiter of one plan. When a reload replaces it, the calls that are waiting for tokens from
@@ -50,9 +55,9 @@ const onProblem = (): void => {};
 export class Limits {
   readonly #transport: Transport;
   readonly #isActivePassive: boolean;
-  #ring: HashRing | undefined;
+  readonly #ring: GatewayRing;
   /** Keeps the buckets that this gateway owns while a reload replaces their plan's limiter. */
-  #service: LimiterService | undefined;
+  readonly #service: LimiterService;
   /** How many gateways may serve a caller without its owner. */
   #otherGateways = 1;
   #limiters: ReadonlyMap<string, PlanLimiter> = new Map();
@@ -60,19 +65,15 @@ export class Limits {
   constructor(transport: Transport, { isActivePassive }: { readonly isActivePassive: boolean }) {
     this.#transport = transport;
     this.#isActivePassive = isActivePassive;
+    this.#ring = new GatewayRing(transport);
+    this.#service = serveLimiters({ transport, view: this.#ring.view, onProblem });
   }
 
   /** Returns the limiters by plan. Callers keep their usage unless their plan's period changes. */
   configure({ gateways, plans = {} }: Settings): ReadonlyMap<string, AsyncLimiter> {
-    // The epoch is constant, because gateways that restart or reload cannot agree on another one.
     const nodes = Object.keys(gateways);
-    this.#ring = new HashRing({ epoch: 1, nodes });
+    this.#ring.setNames(nodes);
     this.#otherGateways = this.#isActivePassive ? 1 : Math.max(1, nodes.length - 1);
-    this.#service ??= serveLimiters({
-      transport: this.#transport,
-      view: () => this.#ring,
-      onProblem,
-    });
 
     const before = this.#limiters;
     this.#limiters = new Map(
@@ -84,23 +85,33 @@ export class Limits {
     return this.#limiters;
   }
 
+  /** Call it after {@link configure}, once the other gateways have had their time to connect. */
+  join(): Promise<void> {
+    return this.#ring.join();
+  }
+
+  /** Hands this gateway's buckets on. Its limiters keep deciding, with the other gateways' tokens. */
+  async leave(): Promise<void> {
+    if ((await this.#ring.leave()) && this.#limiters.size > 0) await sleep(HAND_OVER_MS);
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#limiters.values()].map((limiter) => limiter.close()));
-    await this.#service?.close();
+    await this.#service.close();
+    this.#ring.close();
   }
 
   #replace(old: PlanLimiter | undefined, name: string, bucket: Plan): PlanLimiter {
     if (old && isDeepStrictEqual(old.bucket, bucket)) return old;
     // This frees the plan's name synchronously.
     void old?.close();
-    const ownerOf = (caller: string) => this.#ring!.ownerOf(caller);
     const transport = this.#transport;
     const share = (): RateLimiter => limiter.shareOf(this.#otherGateways);
     const limiter: PlanLimiter = new PlanLimiter({
       ...bucket,
       name,
       transport,
-      ownerOf,
+      view: this.#ring.view,
       onProblem,
       whenUnavailable: {
         get policy() {

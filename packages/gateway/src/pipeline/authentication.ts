@@ -9,6 +9,7 @@ import type { Match } from '../http/route-table.ts';
 import { isBelow, isPlain, lenientPath } from '../http/target.ts';
 import { ANONYMOUS } from '../monitoring/metrics.ts';
 import type { Settings } from '../settings/settings.ts';
+import type { OpenVisits } from './open-visits.ts';
 import type { Route } from './route.ts';
 import type { Visit } from './visit.ts';
 
@@ -17,6 +18,8 @@ interface Caller {
   readonly name: string | undefined;
   readonly priority: Priority;
   readonly limit: NodeMiddleware<Visit> | undefined;
+  /** The unfinished requests of its key. */
+  readonly visits?: Set<Visit>;
 }
 
 const UNLIMITED: Caller = { name: undefined, priority: 'normal', limit: undefined };
@@ -38,6 +41,7 @@ export class Authenticator {
   constructor(
     settings: Pick<Settings, 'plans' | 'callers' | 'trustedProxies'>,
     limiters: ReadonlyMap<string, AsyncLimiter>,
+    openVisits: OpenVisits,
     isSidecar: boolean,
   ) {
     const { plans = {}, callers, trustedProxies = 0 } = settings;
@@ -53,7 +57,8 @@ export class Authenticator {
       callers &&
       new Map(
         Object.entries(callers).map(([name, { keyHash, plan }]) => {
-          return [keyHash.toLowerCase(), { ...this.#anonymous.get(plan)!, name }];
+          const visits = openVisits.of(keyHash);
+          return [keyHash.toLowerCase(), { ...this.#anonymous.get(plan)!, name, visits }];
         }),
       );
     this.#isSidecar = isSidecar;

@@ -10,6 +10,7 @@ import type { Metrics } from '../monitoring/metrics.ts';
 import type { Membership } from '../settings/service-sources.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { TlsFiles } from '../tls/tls-files.ts';
+import { OpenVisits } from './open-visits.ts';
 import { Pipeline } from './pipeline.ts';
 import { Route, type RouteContext } from './route.ts';
 
@@ -32,6 +33,7 @@ export class ReverseProxy {
   readonly discovery: Discovery;
   readonly #options: ReverseProxyOptions;
   readonly #client = new BackendClient();
+  readonly #openVisits = new OpenVisits();
   #routes: ReadonlyMap<string, Route> = new Map();
   #pipeline: Pipeline | undefined;
   #tls: TlsFiles | undefined;
@@ -80,7 +82,9 @@ export class ReverseProxy {
         return isUnchanged ? before : new Route(path, route, context);
       });
       this.#routes = new Map(routes.map((route) => [route.path, route]));
-      this.#pipeline = new Pipeline({ settings, routes, limiters, metrics, log, isSidecar });
+      const shared = { openVisits: this.#openVisits, metrics, log, isSidecar };
+      this.#pipeline = new Pipeline({ settings, routes, limiters, ...shared });
+      this.#openVisits.retain(settings.callers);
     });
   }
 

@@ -46,8 +46,11 @@ async function allowedBy(limiters: readonly AsyncLimiter[]): Promise<number> {
   return (await Promise.all(calls)).filter(({ allowed }) => allowed).length;
 }
 
-const limiterOf = (limits: Limits, count: number, plan = DAILY): AsyncLimiter =>
-  limits.configure(settingsOf(count, plan)).get('plan')!;
+function limiterOf(limits: Limits, count: number, plan = DAILY): AsyncLimiter {
+  const limiter = limits.configure(settingsOf(count, plan)).get('plan')!;
+  void limits.join();
+  return limiter;
+}
 
 it.each([
   { count: 2, plan: DAILY, burst: 20, perDay: 20 },
