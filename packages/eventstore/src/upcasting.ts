@@ -40,3 +40,8 @@ export function upcast(
   }
   throw new TypeError('its upcasters rename it in a cycle');
 }
+
+/** Each event type with its upcasters, for a checksum of their source text. */
+export function listOf(upcasters: Upcasters = new Map()): unknown[] {
+  return Array.from(upcasters, ([type, chain]) => [type, ...chain]);
+}

@@ -14,8 +14,8 @@ export const HISTORY_PLANTS: Readonly<Record<string, Patch>> = {
   },
   'a read model is kept although its aggregates have changed': {
     file: `${SOURCE}/projector.ts`,
-    find: '!(await hasSameSources(this.#store, this.projection))',
-    replace: 'false',
+    find: 'await findChange(this.#store, this.projection)',
+    replace: 'undefined',
   },
   'a read model is served before it has caught up': {
     file: `${SOURCE}/projector.ts`,

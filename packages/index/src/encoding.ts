@@ -25,6 +25,7 @@ export const SPACE = {
   sourceKey: 3,
   owner: 4,
   feed: 5,
+  mapping: 6,
 } as const;
 
 export function utf8(text: string): Uint8Array {

@@ -7,5 +7,5 @@ export {
   type FollowStoreOptions,
   followStore,
 } from './follow/follow-store.ts';
-export type { FollowerOptions } from './follow/follower.ts';
+export type { FollowerOptions, RevisionOptions } from './follow/follower.ts';
 export { dropIndex, type Index, type IndexChange, type IndexOptions } from './stored-index.ts';

@@ -1,4 +1,5 @@
 /** `followStore` of `@ds/index` on the change feed of a Raft store. */
+import { ManualClock } from '@ds/clock/memory';
 import { followStore } from '@ds/index';
 import { openTextIndex } from '@ds/index/text';
 import { MemoryStore } from '@ds/storage/memory';
@@ -18,7 +19,9 @@ it('an index resumes across resharding, and is rebuilt once its position has exp
   const definition = { topology: 'raft', changes: { retentionMs: RETENTION_MS } } as const;
   const notes = await cluster.run(client.store<Note>('notes', definition, { encoding: 'json' }));
   const raw = await cluster.run(member.store('notes'));
-  const into = await openTextIndex({ store: new MemoryStore(), name: 'n', fields: { body: 1 } });
+  // By default the store reads the real clock, which a simulated node must not.
+  const store = new MemoryStore({ clock: new ManualClock() });
+  const into = await openTextIndex({ store, name: 'n', fields: { body: 1 } });
   const found = (word: string): string[] =>
     into
       .search(word, { limit: 100 })

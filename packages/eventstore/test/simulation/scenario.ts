@@ -154,7 +154,12 @@ class Scenario {
     const events = await openEventStore(options);
     opened.push(events);
     // A competing writer for the same accounts, with a separate cache.
-    const other = await openEventStore({ store: new MemoryStore(), journal, clock });
+    const other = await openEventStore({
+      store: new MemoryStore(),
+      journal,
+      clock,
+      onProblem: options.onProblem,
+    });
     const life = { journal, events, account, purse, inline, late, all };
     for (const teller of this.#tellers) void this.#run(teller, life, environment);
     void this.#disturb(other, account, environment);

@@ -21,7 +21,7 @@ it('writes the documented layout (docs/format.md)', async () => {
   const { position } = await events.execute(order, '17', place(40));
   await events.model(sales, { after: position });
   await events.snapshot(order, '17');
-  expect(contentOf(store).map((line) => line.replace(/"by":"[^"]+"/, '"by":"..."'))).toEqual([
+  expect(contentOf(store).map((line) => line.replace(/"\d+-\d+"/, '"..."'))).toEqual([
     'ff 65 01 order/17: {"state":"placed","version":1,"position":1,"by":"...","revision":0,"isRequested":true}',
     'ff 65 02 order-details: 1',
     'ff 65 02 sales-per-day: 2',
@@ -31,6 +31,8 @@ it('writes the documented layout (docs/format.md)', async () => {
     'ff 65 04 00 00 00 02 monday: 40',
     'ff 65 06 order-details: ["order"]',
     'ff 65 06 sales-per-day: ["order"]',
+    'ff 65 07 order-details: "..."',
+    'ff 65 07 sales-per-day: "..."',
   ]);
   await events.close();
 });

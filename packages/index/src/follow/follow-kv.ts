@@ -93,7 +93,9 @@ export async function followKv<Value, Id = string, V = Uint8Array, K = Uint8Arra
   options: FollowKvOptions<Value, Id, V, K>,
 ): Promise<void> {
   argument('followKv: the Kv', kv, object<Source>('a Kv', 'watch'));
-  const given = checkKvOptions('followKv', options as unknown as Options, required(textOrBytes));
+  const given = checkKvOptions('followKv', options as unknown as Options, {
+    prefix: required(textOrBytes),
+  });
   async function* watch(signal: AbortSignal): Watch {
     yield { type: 'reset' };
     yield* withErrors((kv as Source).watch(given.prefix, { signal }));
@@ -102,8 +104,12 @@ export async function followKv<Value, Id = string, V = Uint8Array, K = Uint8Arra
   await index.asFollower(() => new KvFollower(index, given).run(watch));
 }
 
-export function checkKvOptions(who: string, options: Options, prefix: Validator<Key>): Options {
-  const fields = { ...FOLLOWER_FIELDS, prefix, map: callable, flatMap: callable };
+export function checkKvOptions(
+  who: string,
+  options: Options,
+  own: { readonly prefix: Validator<Key>; readonly revision?: Validator<number> },
+): Options {
+  const fields = { ...FOLLOWER_FIELDS, ...own, map: callable, flatMap: callable };
   const given = checkOptions(who, options, fields as Fields<Options>);
   if (given.map && given.flatMap) throw new TypeError(`${who}: pass map or flatMap, not both`);
   return { ...given, prefix: given.prefix ?? '' };
@@ -162,6 +168,10 @@ export class KvFollower {
     }
   }
 
+  forgetPosition(): Promise<void> {
+    return this.#checkpoint.savePosition(undefined);
+  }
+
   async #receive(change: SourceEvent): Promise<void> {
     const { position } = change;
     if (change.type === 'put') return this.#enqueue(...this.#prepare(change, position));
@@ -170,7 +180,7 @@ export class KvFollower {
     }
     await this.#drained();
     if (change.type === 'reset') {
-      await this.#checkpoint.savePosition(undefined);
+      await this.forgetPosition();
       return this.#checkpoint.beginListing();
     }
     for await (const key of this.#checkpoint.endListing()) {

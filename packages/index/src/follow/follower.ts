@@ -1,5 +1,18 @@
 /** What the followers of a `Kv` and of a journal share. */
-import { callable, type Fields, flag, object, required, requireSync, signal } from '@ds/internal';
+import {
+  type CodeVersion,
+  callable,
+  checksumOfCode,
+  type Fields,
+  flag,
+  isSameCode,
+  object,
+  required,
+  requireSync,
+  signal,
+} from '@ds/internal';
+import { borrow, commitWrites } from '../commit.ts';
+import { decodeJson, encodeJson, SPACE } from '../encoding.ts';
 import type { Index, Prepared, StoredIndex } from '../stored-index.ts';
 
 /** The options that {@link followKv} and {@link followJournal} share. */
@@ -20,6 +33,15 @@ export interface FollowerOptions<Value, Id, Item> {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The option of the followers that resume at a position, and so do not map earlier items again. */
+export interface RevisionOptions {
+  /**
+   * Change this number when the mapping changes. 0 keeps an index that was built without one.
+   * @default none: the source text of the mapping function decides
+   */
+  readonly revision?: number | undefined;
+}
+
 export type AnyIndex = StoredIndex<unknown, unknown, unknown>;
 
 export const FOLLOWER_FIELDS: Fields<FollowerOptions<unknown, unknown, never>> = {
@@ -29,6 +51,24 @@ export const FOLLOWER_FIELDS: Fields<FollowerOptions<unknown, unknown, never>> =
   onInvalid: callable,
   signal,
 };
+
+/**
+ * Records the version of the mapping that fills the index.
+ * @param onChange called first if another mapping has filled it so far. It may reject
+ */
+export async function recordMapping(
+  { store, keys }: AnyIndex,
+  { revision, map, flatMap }: RevisionOptions & { map?: unknown; flatMap?: unknown },
+  onChange: () => Promise<void> | void,
+): Promise<void> {
+  const key = keys.of(SPACE.mapping);
+  const bytes = store.get(key);
+  const stored = bytes && decodeJson<{ version: CodeVersion }>(bytes).version;
+  const current = revision ?? checksumOfCode([map, flatMap]);
+  if (stored === current) return;
+  if (!isSameCode(stored, current)) await onChange();
+  await commitWrites(store, true, (tx) => tx.put(key, encodeJson({ version: current })), borrow);
+}
 
 /** Runs `prepare`, and applies the policy of `onInvalid` to its failure. */
 export function prepareItem<Item>(

@@ -19,7 +19,7 @@ async function setUp() {
   const store = new MemoryStore();
   const into = await openTextIndex({ store, name: 't', fields: { body: 1 } });
   /** Plays one script for each feed that is opened, and returns where each began. */
-  async function follow(scripts: (Event | Error)[][], prefix = ''): Promise<unknown[]> {
+  async function follow(scripts: (Event | Error)[][], prefix = '', more = {}): Promise<unknown[]> {
     const starts: unknown[] = [];
     async function* changes({ after }: { after: string | undefined }): AsyncGenerator<Event> {
       for (const step of scripts[starts.push(after) - 1]!) {
@@ -27,7 +27,7 @@ async function setUp() {
         yield step;
       }
     }
-    await followStore({ changes }, { into, prefix });
+    await followStore({ changes }, { into, prefix, ...more });
     return starts;
   }
   const found = () => into.search('word').hits.map(({ id }) => id);
@@ -62,4 +62,19 @@ it('the stored position has its golden form, and holds for one prefix', async ()
   const golden = readFileSync(new URL('../golden/feed-v1.json', import.meta.url), 'utf8');
   expect(JSON.parse(textOf(store.get(new Keys('t').of(SPACE.feed))!))).toEqual(JSON.parse(golden));
   expect(await follow([[]], 'other/')).toEqual([undefined]);
+});
+
+it('a changed mapping reads all keys again, unless a revision decides', async () => {
+  const { store, follow, found } = await setUp();
+  const listing = [[put('a', '1'), current('2')]];
+  const hide = { map: () => undefined };
+  const key = new Keys('t').of(SPACE.mapping);
+  await follow(listing);
+  expect(textOf(store.get(key)!)).toBe('{"version":"11-427994585"}');
+  // An index without a version of its mapping resumes, and gets one.
+  await store.write([{ type: 'delete', key }]);
+  expect(await follow([[]])).toEqual(['2']);
+  expect([await follow(listing, '', hide), found()]).toEqual([[undefined], []]);
+  expect(await follow([[]], '', { revision: 0 })).toEqual(['2']);
+  expect([await follow(listing, '', { revision: 1 }), found()]).toEqual([[undefined], ['a']]);
 });

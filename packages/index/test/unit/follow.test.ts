@@ -61,7 +61,8 @@ it('a rebuild commits in batches that are neither single entries nor whole pages
     once: true,
     map: ({ data }) => [{ type: 'put', id: `event ${data}`, value }],
   });
-  expect(sizes).toEqual([850, 1_100, 1_200]);
+  // The first write records the mapping.
+  expect(sizes).toEqual([600, 850, 1_100, 1_200]);
 });
 
 it('a dropped index is gone, with its handles, and its neighbours stay', async () => {
@@ -182,6 +183,22 @@ it('a journal follower resumes, follows live, and rejects another journal', asyn
   expect(await codeOf(() => followJournal(journal, { into, map, category: 'c' }))).toBe(
     'INDEX_SOURCE_CHANGED',
   );
+});
+
+it("a journal's index is refused to another map, unless a revision keeps it", async () => {
+  const { into, found } = await setUp();
+  await using journal = await openJournal({ store: new MemoryStore() });
+  const follow = (more: object) =>
+    codeOf(() => followJournal(journal, { into, once: true, map: () => [], ...more }));
+  // An index without records has no mapping yet.
+  expect(await follow({})).toBe('no error');
+  await journal.append([{ stream: 'a', records: [{ type: 'x' }] }]);
+  const map = () => [{ type: 'put', id: 'a', value: { body: 'x' } }];
+  expect(await follow({ map })).toBe('no error');
+  expect(await follow({})).toBe('INDEX_SOURCE_CHANGED');
+  expect(await follow({ revision: 0 })).toBe('no error');
+  expect(await follow({ revision: 1 })).toBe('INDEX_SOURCE_CHANGED');
+  expect(found('x')).toEqual(['a']);
 });
 
 it('retention keeps the records that a consumer has not indexed, and may remove the others', async () => {
