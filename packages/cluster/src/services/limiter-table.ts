@@ -31,7 +31,7 @@ const USAGE = arrayOf(number(0));
 const FIRST_SWEEP_SIZE = 1_000;
 /** Parsed ids hold no counts, and only save time. */
 const MAX_PARSED_IDS = 1_000;
-/** One key's copy must fit a message. */
+/** One key's copy must fit a message. Only penalties make a sliding log longer than this. */
 const MAX_USAGE_LENGTH = 20_000;
 
 interface ServedName {

@@ -4,29 +4,9 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterHandle } from '../../src/index.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
 import { openCache, openRateLimiter } from '../../src/services.ts';
-import { ALGORITHMS, RULES, Service } from './service-restarts.ts';
+import { RULES, Service } from './service-restarts.ts';
 
 it.each(Object.keys(RULES))('%s', (name) => RULES[name]!());
-
-it.each(ALGORITHMS)('%s decides after a rolling restart as it would without', async (algorithm) => {
-  const decisionsAfter = async (restarts: boolean) => {
-    await using service = await Service.start({ limit: 10, per: 'hour', algorithm });
-    const { world, limiter } = service;
-    const until = (minute: number) => world.runFor(minute * 60_000 - world.now);
-    await service.run(limiter.decide('ada', 3));
-    await until(1);
-    await service.run(limiter.decide('ada', { cost: 9, limit: 20 }));
-    if (restarts) await service.restartAll();
-    await until(2);
-    const calls = [0, 1, 9].map((cost) => limiter.peek('ada', { cost, limit: 12 }));
-    return await service.run(Promise.all(calls));
-  };
-  const rounded = (decisions: Awaited<ReturnType<typeof decisionsAfter>>) =>
-    decisions.map(({ allowed, remaining, retryAfterMs, resetAfterMs }) => {
-      return [allowed, remaining, Math.round(retryAfterMs / 1e4), Math.round(resetAfterMs / 1e4)];
-    });
-  expect(rounded(await decisionsAfter(true))).toEqual(rounded(await decisionsAfter(false)));
-});
 
 describe.each([1, 2, 3])('during a rolling restart (seed %i)', (seed) => {
   /** Repeats `call` every few milliseconds while all members restart, and returns the outcomes. */

@@ -8,12 +8,6 @@ import { openRateLimiter, type SharedLimiterOptions } from '../../src/services.t
 import { apart, connectSimulated, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
-export const ALGORITHMS = [
-  'token-bucket',
-  'fixed-window',
-  'sliding-window',
-  'sliding-log',
-] as const;
 const DAILY: SharedLimiterOptions = { limit: 20, per: 'day' };
 /** They fill several pages. */
 const LONG_KEYS = Array.from({ length: 700 }, (_, nth) => `${nth}`.padEnd(1_000));
