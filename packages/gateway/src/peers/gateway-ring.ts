@@ -94,14 +94,15 @@ export class GatewayRing {
   }
 
   async #exchangeWith(peer: string): Promise<void> {
-    try {
-      this.#merge(peer, await this.#requests.request(peer, this.#roster, { timeoutMs: ANSWER_MS }));
-    } catch (error) {
-      // After a disconnection, the next connection repeats the exchange.
-      if (Object(error).code !== 'REQUEST_TIMED_OUT' || this.#hasRoster.has(peer)) return;
-      this.#hasRoster.set(peer, false);
-      this.#buildRing();
-    }
+    await this.#requests.request(peer, this.#roster, { timeoutMs: ANSWER_MS }).then(
+      (theirs) => this.#merge(peer, theirs),
+      (error) => {
+        // After a disconnection, the next connection repeats the exchange.
+        if (error.code !== 'REQUEST_TIMED_OUT' || this.#hasRoster.has(peer)) return;
+        this.#hasRoster.set(peer, false);
+        this.#buildRing();
+      },
+    );
   }
 
   #merge(peer: string, theirs: Roster): Roster {
@@ -143,7 +144,6 @@ export class GatewayRing {
   }
 
   #buildRing(): void {
-    if (this.#names.length === 0) return;
     const isAgreed = this.#hasRoster.values().every(Boolean);
     const history = isAgreed ? this.#history : [{ epoch: FIRST_EPOCH, nodes: this.#names }];
     this.#ring = latestView(history, (options) => new HashRing(options));
