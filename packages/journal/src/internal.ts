@@ -10,6 +10,7 @@
  */
 
 export { listStreams } from './embedded/list-streams.ts';
+export { skipLostPositions } from './embedded/lost-positions.ts';
 export { DELETED } from './journal.ts';
 export {
   decodeCommand as decodeJournalCommand,

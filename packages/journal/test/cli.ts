@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Journal, JournalRecord, ReadOptions } from '@ds/journal';
 import { build } from 'esbuild';
-import { afterAll, beforeAll } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../scripts/build/program.ts';
 
@@ -70,11 +70,20 @@ export async function fillJournal(journal: Journal<never>): Promise<void> {
 
 /** Everything that a caller can observe of such a journal, also after further changes. */
 export async function observe(journal: Journal<never>): Promise<unknown[]> {
+  // A copy skips positions before its first append, so the later ones are counted from there.
+  let firstNew = Number.POSITIVE_INFINITY;
+  const comparable = (position: number) =>
+    position < firstNew ? position : firstNew - position - 1;
   const read = async (options: ReadOptions): Promise<unknown> => {
     const records: Omit<JournalRecord, 'recordedAt'>[] = [];
     try {
       for await (const page of journal.read(options)) {
-        records.push(...page.map(({ recordedAt: _, ...record }) => record));
+        records.push(
+          ...page.map(({ recordedAt: _, ...record }) => ({
+            ...record,
+            position: comparable(record.position),
+          })),
+        );
       }
       return records;
     } catch (error) {
@@ -94,13 +103,27 @@ export async function observe(journal: Journal<never>): Promise<unknown[]> {
         .map(read),
     );
   const records = ['hit-44', 'hit-0', 'new'].map((id) => ({ type: 'hit', id }));
+  const before = [await readAll(), await journal.checkpoint('mailer')];
+  const { position, ...appended } = await journal.append([
+    { stream: 'log/web', records, expectedVersion: 45 },
+  ]);
+  firstNew = position - appended.added + 1;
   return [
-    await readAll(),
-    await journal.checkpoint('mailer'),
-    await journal.append([{ stream: 'log/web', records, expectedVersion: 45 }]),
+    ...before,
+    appended,
     await journal.retain('log/web', { maxRecords: 20 }),
     await readAll(),
     await journal.deleteStream('log/web'),
     await readAll(),
   ];
+}
+
+/** Checks a journal that was imported from the export of `source`, as if that had then lost a record. */
+export async function expectNoRepeat(source: Journal<never>, copy: Journal<never>): Promise<void> {
+  const write = [{ stream: 'late', records: [{ type: 't' }] }];
+  const lost = await source.append(write);
+  expect((await copy.append(write)).position).toBeGreaterThan(lost.position);
+  await expect(Array.fromAsync(copy.read({ after: lost.position }))).rejects.toMatchObject({
+    isHistoryLost: true,
+  });
 }

@@ -195,6 +195,8 @@ async function restore(
     if (pending.length >= MAX_BATCH_ROWS || length >= MAX_BATCH_LENGTH) await flush();
   }
   await flush();
+  // The file may be a backup. In an unknown run of the server, the next append skips positions.
+  await client.query(`UPDATE ${schema}.state SET epoch = (epoch - 'lineage') || '{"run": ""}'`);
 }
 
 async function insertRecords(

@@ -5,12 +5,14 @@
  * position holds an "import in progress" marker, so a partly imported journal cannot be opened. An
  * import that fails removes what it wrote. If the process crashes instead, the next import does so.
  */
+import { systemClock } from '@ds/clock';
 import { fromBase64, toBase64 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { compareBytes, getU64 } from '@ds/storage/internal';
 import { Appender, IMPORT_MARKER, readEnd } from '../embedded/appender.ts';
 import { encodeCheckpoint } from '../embedded/checkpoints.ts';
 import { isReservedKey, JOURNAL_KEY, nameKey, RESERVED_KEYS, SPACE } from '../embedded/keys.ts';
+import { lastUsedPosition, skipLostPositions } from '../embedded/lost-positions.ts';
 import { openJournal } from '../embedded/open-journal.ts';
 import { prepare } from '../embedded/prepared-write.ts';
 import { CATEGORY, decodeList, encodeList, readList } from '../embedded/stream-index.ts';
@@ -39,7 +41,8 @@ export function storeTarget(store: KeyValueStore): Target {
 
 function* stateOf(store: KeyValueStore, { withKeys, warn }: StateOptions): Iterable<State> {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
-  const { position, removed, forgotten } = readEnd(store);
+  const { removed, forgotten } = readEnd(store);
+  const position = lastUsedPosition(store);
   if (removed + forgotten > 0) yield { watermarks: { position, removed, forgotten } };
   for (const { key, value } of store.range({ prefix: nameKey(SPACE.category, '') })) {
     const { removed, forgotten } = decodeList(CATEGORY, value);
@@ -165,6 +168,12 @@ class ImportWriter {
 
   async finish(): Promise<void> {
     await this.commit();
+    if (this.#end) {
+      // The file may be a backup, whose journal has had later records.
+      const get = (key: Uint8Array) => (key === JOURNAL_KEY ? this.#end : undefined);
+      skipLostPositions({ get, put: this.#put.bind(this) }, { id: 0, nowMs: systemClock.now() });
+      await this.commit();
+    }
     const [key, value] = [JOURNAL_KEY, this.#end];
     const last: Operation = value ? { type: 'put', key, value } : { type: 'delete', key };
     await this.#store.write([last], { durable: true });

@@ -4,6 +4,7 @@
  *
  *     00 6a 00 <position>                   a batch of records from one commit
  *     00 6a 01                              the end of the journal, see JournalEnd
+ *     00 6a 01 00                           the positions that restores have skipped
  *     00 6a 02 <stream name>                the stream's index list, see stream-index.ts
  *     00 6a 03 <category name>              the category's index list
  *     00 6a 04 <stream list> <version>      addresses of 16 records, from that version
@@ -52,6 +53,7 @@ const TWO_TO_32 = 0x1_0000_0000;
 const encoder = new TextEncoder();
 
 export const JOURNAL_KEY: Uint8Array = Uint8Array.of(0x00, 0x6a, SPACE.journal);
+export const LOST_POSITIONS_KEY: Uint8Array = Uint8Array.of(0x00, 0x6a, SPACE.journal, 0);
 
 /** Builds a key from one or two numbers. */
 export function numberKey(space: Space, first: number, second?: number): Uint8Array {

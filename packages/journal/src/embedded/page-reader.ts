@@ -7,12 +7,13 @@
 import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
 import type { Yielder } from '@ds/storage/internal';
-import { ahead, closed, removed, retained } from '../errors.ts';
+import { ahead, closed, lostCursor, removed, retained } from '../errors.ts';
 import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
 import type { AppendNotifier, Topic, Waiter } from './append-notifier.ts';
 import type { JournalEnd } from './appender.ts';
 import { batchesFrom, positionOf, type Run, runsAt } from './batch.ts';
 import { forgottenIn } from './delete-stream.ts';
+import { isLostPosition } from './lost-positions.ts';
 import {
   addressesIn,
   CATEGORY,
@@ -70,6 +71,7 @@ export class PageReader implements AsyncIterableIterator<Page> {
   #left: number;
   #waiter: Waiter | undefined;
   #ended = false;
+  #isCursorChecked = false;
 
   /** @param place the cursor of a previous reader with the same options */
   constructor(source: Source, options: ReadOptions, place?: ReadCursor) {
@@ -179,12 +181,18 @@ export class PageReader implements AsyncIterableIterator<Page> {
     const { stream, category } = this.#options;
     if (stream !== undefined) return this.#ofStream(stream, until);
     const { sinceMs } = this.#options;
+    if (!this.#isCursorChecked) this.#checkCursor(end);
     if (sinceMs !== undefined && this.#after === undefined) this.#beginAt(sinceMs, end);
-    const after = this.#after ?? 0;
-    if (after > end.position) throw ahead(`the journal ends at position ${end.position}`, after);
     if (category !== undefined) return this.#ofCategory(category, until, end);
     this.#checkKept(end);
     return this.#ofAll(until);
+  }
+
+  /** Only the caller's cursor can be that of a lost record. A seek by time may end in a gap. */
+  #checkCursor(end: JournalEnd): void {
+    const { after = 0 } = this.#options;
+    if (after > end.position || isLostPosition(this.#source.store, after)) throw lostCursor(after);
+    this.#isCursorChecked = true;
   }
 
   /** Seeks to a time. Records removed before the read began are not an error here. */

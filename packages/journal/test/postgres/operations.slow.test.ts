@@ -7,7 +7,7 @@ import { migratePostgresJournal, openPostgresJournal } from '@ds/journal/postgre
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { failed } from '../../src/postgres/client.ts';
-import { fillJournal, observe, useCli } from '../cli.ts';
+import { expectNoRepeat, fillJournal, observe, useCli } from '../cli.ts';
 import { describeWithPostgres, hasPooler, type PostgresServer, startPostgres } from './server.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -173,6 +173,13 @@ describeWithPostgres('on a shared PostgreSQL server', () => {
     run(into, run(['export', 'directory']));
     expect(run(['export', url, '--schema', 'copy'])).toBe(exported);
     expect(await observe((await open('copy')) as Journal<never>)).toEqual(await observe(source));
+  });
+
+  it('an import gives the positions of later records to no others', async () => {
+    const lost = (await open('lost')) as Journal<never>;
+    await fillJournal(lost);
+    run(['import', url, '--schema', 'restored'], run(['export', url, '--schema', 'lost']));
+    await expectNoRepeat(lost, (await open('restored')) as Journal<never>);
   });
 
   it('data that the target cannot hold is dropped only on request', () => {

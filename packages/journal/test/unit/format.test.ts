@@ -3,6 +3,7 @@ import { eachRecord, openJournal } from '@ds/journal';
 import type { Operation } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
+import { skipLostPositions } from '../../src/internal.ts';
 
 /** The keys and values of a small journal, as specified in docs/format.md. */
 const WRITTEN = [
@@ -54,6 +55,38 @@ it('a journal in the documented format is readable', async () => {
     ['a', 1, Uint8Array.of(7)],
   ]);
   expect(await journal.checkpoint('f')).toBe(17);
+});
+
+it('the positions that a restore skips are stored as documented, once for each restore', async () => {
+  const stored = new Map([['006a01', '0412e8070f00']]);
+  const keys = {
+    get(key: Uint8Array) {
+      const value = stored.get(hex(key));
+      return value === undefined ? undefined : Buffer.from(value, 'hex');
+    },
+    put: (key: Uint8Array, value: Uint8Array) => void stored.set(hex(key), hex(value)),
+  };
+  // 2^35 positions after 2026 began.
+  const nowMs = Date.UTC(2026, 0) + 2 ** 31;
+  for (const later of [0, 1]) skipLostPositions(keys, { id: 7, nowMs: nowMs + later });
+  expect(Object.fromEntries(stored)).toEqual({
+    '006a01': '04808080808001e8070f00',
+    '006a0100': '0712808080808001',
+  });
+
+  const store = new MemoryStore();
+  for (const pair of stored) {
+    const [key, value] = pair.map((part) => Buffer.from(part, 'hex'));
+    await store.write([{ type: 'put', key: key!, value: value! }]);
+  }
+  const journal = await openJournal({ store });
+  const { position } = await journal.append([{ stream: 'a', records: [{ type: 't' }] }]);
+  expect(position).toBe(2 ** 35 + 1);
+  const read = (after: number) => Array.fromAsync(eachRecord(journal.read({ after })));
+  for (const kept of [18, position - 1]) expect(await read(kept)).toMatchObject([{ position }]);
+  for (const lost of [19, position - 2, position + 1]) {
+    await expect(read(lost)).rejects.toMatchObject({ isHistoryLost: true });
+  }
 });
 
 it('an unknown format is rejected with a clear error, and the store is unchanged', async () => {
