@@ -3,6 +3,8 @@
  *
  * Writes are ordinary commands. A member reads its own state after a read index, and a client asks a
  * member to do so. A client's reader holds its own cursor, so it can continue at any member.
+ *
+ * The first start after a restore or `forceNewCluster` skips the positions of the lost records.
  */
 import { recoveringClock } from '@ds/clock/internal';
 import {
@@ -13,7 +15,11 @@ import {
   type ShutdownOptions,
 } from '@ds/internal';
 import type { Journal } from '@ds/journal';
-import { connectReplicatedJournal, serveReplicatedJournal } from '@ds/journal/internal';
+import {
+  connectReplicatedJournal,
+  serveReplicatedJournal,
+  skipLostPositions,
+} from '@ds/journal/internal';
 import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
 import { messageLimit } from '../clients/serve-clients.ts';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
@@ -73,7 +79,10 @@ export async function openRaftJournal(options: RaftJournalOptions): Promise<Raft
   signal?.throwIfAborted();
   const { transport, ring, name = DEFAULT_NAME, clock = recoveringClock() } = given;
   const state = { apply: applyJournal, applyVersion: APPLY_VERSION, encoding: 'bytes' };
-  const opened = await openMember({ ...given, ...state, name, clock });
+  const opened = await openMember(
+    { ...given, ...state, name, clock },
+    { amend: (keys, id) => skipLostPositions(keys, { id, nowMs: clock.now() }) },
+  );
   const member = opened.member as BytesMember;
   const { machine } = member;
 

@@ -26,11 +26,19 @@ import {
   type ForceNewClusterResult,
   forceNewCluster,
 } from '../driver/identity/force-new-cluster.ts';
+import { recoverMachine } from '../driver/storage/recovery.ts';
 import type { RaftNode, RaftNodeOptions } from '../interfaces/node.ts';
 import type { StateMachine } from '../interfaces/state-machine.ts';
 import { openRaftLog } from '../log/open-log.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import { type NodeContext, openNodeHandle, type RaftNodeHandle } from '../node/open-node.ts';
+import {
+  type Amendment,
+  amendIfRecovered,
+  amendState,
+  applyWholeLog,
+  unusedIndex,
+} from '../node/recovered-state.ts';
 import { checkRestoreFinished } from '../node/restored-directory.ts';
 import { replaySharedLog } from '../shared-log/single-replica.ts';
 import { openKvStateMachine } from '../state-machine/kv-state-machine.ts';
@@ -116,7 +124,10 @@ export async function openReplica<Machine extends StateMachine>(
 /** Like {@link openReplica}, for valid options and for code that also uses the node's core and driver. */
 export async function openReplicaWith<Machine extends StateMachine>(
   options: WithTypedView<OpenReplicaOptions<Machine>>,
-  context: Omit<NodeContext, 'location'>,
+  {
+    amend,
+    ...context
+  }: Omit<NodeContext, 'location' | 'beforeStart'> & { readonly amend?: Amendment | undefined },
 ): Promise<Replica<Machine> & { readonly node: RaftNodeHandle }> {
   const { self, clusterId, random, fileSystem, directory } = options;
   const storage = await openStorage(options);
@@ -125,7 +136,11 @@ export async function openReplicaWith<Machine extends StateMachine>(
     const machine = await options.openMachine(store);
     const node = await openNodeHandle(
       { ...options.raft, ...(random && { random }), self, clusterId, log, machine },
-      { ...context, location: { fileSystem, directory } },
+      {
+        ...context,
+        location: { fileSystem, directory },
+        beforeStart: amend && ((parts) => amendIfRecovered(parts, store, amend)),
+      },
     );
     return { node, machine, log, store };
   } catch (error) {
@@ -155,6 +170,43 @@ export async function forceNewReplica(
     const maxKeyBytes = store.maxKeyBytes - 1;
     const { appliedIndex } = await openKvStateMachine({ store, apply, maxKeyBytes });
     return await forceNewCluster({ log, self, appliedIndex, ...(random && { random }) });
+  } finally {
+    await close();
+  }
+}
+
+/** Options of {@link skipLostIndexes}. */
+export interface SkipLostIndexesOptions extends Omit<OpenReplicaOptions<StateMachine>, 'raft'> {
+  readonly amend: Amendment;
+  readonly nowMs: number;
+}
+
+/**
+ * After `forceNewReplica`, moves the state to an index that the old cluster has not reached, as a restore
+ * does. The state is installed as a snapshot, so a crash leaves it at either index.
+ */
+export async function skipLostIndexes(options: SkipLostIndexesOptions): Promise<void> {
+  const { log, store, close } = await openStorage(options);
+  try {
+    const machine = await options.openMachine(store);
+    await recoverMachine(log, machine);
+    const end = await applyWholeLog({ log, machine });
+
+    const stage = log.stageSnapshot({
+      ...end,
+      index: unusedIndex(end.index, options.nowMs).number,
+    });
+    const snapshot = machine.snapshot();
+    try {
+      for (const chunk of snapshot.chunks()) stage.append(chunk);
+    } finally {
+      snapshot.release();
+    }
+    await stage.finish();
+    await recoverMachine(log, machine);
+
+    await machine.close();
+    await amendState(store, end.configuration.group, options.amend);
   } finally {
     await close();
   }

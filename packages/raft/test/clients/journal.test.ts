@@ -3,6 +3,7 @@ import { runSuite } from '@ds/clock/conformance';
 import { journalConformance } from '@ds/journal/conformance';
 import { openLsmStore } from '@ds/storage-lsm';
 import { expect, it } from 'vitest';
+import { forceNewCluster, openRaftLog } from '../../src/index.ts';
 import { connectRaftJournal, openRaftJournal, type RaftJournal } from '../../src/journal.ts';
 import { collect, FOUNDERS, simulatedWorld } from './group-world.ts';
 
@@ -92,6 +93,41 @@ it('an aborted close reports the unconfirmed write, and still closes the member'
     expect(await appending).toBe('failed');
   }
   expect(members.a!.member.status().state).toBe('closed');
+});
+
+it('a member that joins after forceNewCluster has the positions of the survivor', async () => {
+  const { world, client, settle, until, add } = await journalWorld();
+  const kept = await settle(client.append(write(0)));
+  await world.runFor(1_000);
+  world.crash('a');
+  const lost = await settle(client.append(write(1)));
+  for (const id of ['b', 'c', 'web']) world.crash(id);
+
+  const options = { directory: 'journal', segmentBytes: 2 ** 16, openStore: openLsmStore };
+  world.restart('a', async ({ self, fileSystem, random, clock, transport }) => {
+    const log = await openRaftLog({
+      fileSystem,
+      directory: 'journal/log',
+      self,
+      clusterId: 'journal',
+      segmentBytes: 2 ** 16,
+    });
+    await forceNewCluster({ log, self, random });
+    await log.close();
+    return openRaftJournal({ ...options, fileSystem, random, clock, transport, members: ['a'] });
+  });
+  await until(() => world.node('a').state === 'running');
+  const survivor = world.node<RaftJournal>('a').handle;
+  const next = await settle(survivor.append(write(2)));
+  const joiner = await add('d', (ports, { fileSystem }) =>
+    openRaftJournal({ ...options, ...ports, fileSystem, members: [] }),
+  );
+  await settle(survivor.member.node.changeMembers([{ type: 'voter', id: 'd' }]));
+
+  const read = async (after: number) =>
+    (await settle(Array.fromAsync(joiner.read({ after })))).flat().map(({ position }) => position);
+  expect(await read(0)).toEqual([kept.position, next.position]);
+  await expect(read(lost.position)).rejects.toMatchObject({ isHistoryLost: true });
 });
 
 it('installing Raft does not install the journal', () => {
