@@ -11,6 +11,7 @@ import { type Excerpt, ExcerptMiss } from './backlog-excerpt.ts';
 import type { Call, Calls } from './calls.ts';
 import type { CommitLock } from './commit-lock.ts';
 import type { Contention } from './contention.ts';
+import { grantsAt } from './fencing-tokens.ts';
 import type { Admission } from './inbox-admission.ts';
 import type { Indexer } from './indexer.ts';
 import { BATCH_JOBS, Decision, type Grant, type Policy } from './job-transitions.ts';
@@ -174,10 +175,10 @@ export class Committer {
     decision.compact();
     const records = decision.records();
     try {
-      await log.commit(records, decision, () => {
+      await log.commit(records, decision, (position) => {
         // Before the handlers start, which may block the event loop.
         if (mayGrant) lock.release();
-        pool.committed(turn, grants, now);
+        pool.committed(turn, grantsAt(grants, decision.counters, position), now);
         for (const grant of decision.buried) announce('dead', name, grant);
         onCommit?.();
       });

@@ -22,12 +22,13 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
     const version = await log.head(log.stream);
     const last = await log.record({ stream: log.stream, reverse: true });
     const changes = last && readChanges(last);
-    const { sequence = 0, token = 0, admitted = 0 } = changes?.counters ?? {};
+    const { sequence = 0, token = 0, position, admitted = 0 } = changes?.counters ?? {};
     // The newest records may be the lost ones. Each has issued fewer numbers than this.
     const lost = Math.max(0, version - (last?.version ?? 0)) * BATCH_SIZE;
     const counters = {
       sequence: sequence + lost,
       token: token + lost,
+      ...(position !== undefined && { position }),
       admitted: Math.max(admitted, yielded),
       completed: 0,
       live: 0,

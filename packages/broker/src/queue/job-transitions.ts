@@ -63,7 +63,10 @@ export interface Grant {
   readonly sequence: number;
   readonly job: Submission;
   readonly attempt: number;
+  /** Identifies the lease in the log. */
   readonly token: number;
+  /** What its fencing token has beyond that; see fencing-tokens.ts. */
+  readonly step?: number | undefined;
   readonly isSuspect?: true | undefined;
 }
 

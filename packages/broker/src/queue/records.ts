@@ -152,6 +152,8 @@ export interface Counters {
   /** The last sequence number and the last fencing token issued. */
   sequence: number;
   token: number;
+  /** The journal position that `token` has followed; see fencing-tokens.ts. @default 0 */
+  position?: number | undefined;
   /** The inbox version up to which jobs have been admitted. */
   admitted: number;
   completed: number;
