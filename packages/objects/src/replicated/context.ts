@@ -20,6 +20,7 @@ export interface Context {
   readonly uploadTimeoutMs: number;
   readonly retentionMs: number;
   readonly lostAfterMs: number;
+  readonly mayCollect?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
 }
 
 /** The pieces in flight for one chunk, when reading or writing. */

@@ -38,6 +38,8 @@ export class GarbageCollector {
   }
 
   async removeAll(pass: RepairPass, dead: BlobRecord[]): Promise<void> {
+    // Asked after the listing, so a snapshot that begins later has none of these blobs alive.
+    if (dead.length > 0 && (await this.#context.mayCollect?.(pass.signal)) === false) return;
     while (dead.length > 0) await this.#remove(pass, dead.splice(0, MAX_NAMES));
   }
 

@@ -8,6 +8,7 @@ import {
   number,
   waitUnless,
 } from '@ds/internal';
+import type { Kv } from '@ds/kv';
 import { nodeFileSystem } from '@ds/storage/node';
 import { createStore, Lifetime } from '../create-store.ts';
 import { translate } from '../errors.ts';
@@ -17,7 +18,7 @@ import { CALL, KEY } from '../validate.ts';
 import { ReplicatedBackend } from './backend.ts';
 import type { Context } from './context.ts';
 import { DataNode } from './data-node.ts';
-import { NameNode } from './name-node.ts';
+import { NameNode, type NameNodeOptions } from './name-node.ts';
 import { type ReplicatedObjectsOptions, type Settings, settingsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import type { RepairReport } from './repair-pass.ts';
@@ -69,6 +70,12 @@ export interface ReplicatedObjects extends ObjectStore {
    * @private
    */
   readonly stale?: Pick<ReplicatedObjects, 'get' | 'list' | 'locate'>;
+  /**
+   * The store in a read-only snapshot of the `Kv`, whose chunks the option `mayCollect` must keep.
+   * Do not close it.
+   * @private
+   */
+  readonly asOf?: (snapshot: Kv) => ObjectStore;
 }
 
 /**
@@ -126,12 +133,17 @@ export async function openReplicatedObjects(
       const given = checkOptions('locate', call, CALL);
       return lifetime.run(given.signal, (signal) => source.locate(key, signal));
     };
-  const staleNames = new NameNode({ ...settings, consistency: 'stale' });
-  const staleBackend = new ReplicatedBackend({ ...context, nameNode: staleNames }, backend.close);
+  const backendWith = (names: Partial<NameNodeOptions>): ReplicatedBackend =>
+    new ReplicatedBackend(
+      { ...context, nameNode: new NameNode({ ...settings, ...names }) },
+      backend.close,
+    );
+  const staleBackend = backendWith({ consistency: 'stale' });
   const { get, list } = createStore(staleBackend, lifetime);
   return {
     ...createStore(backend, lifetime),
     stale: { get, list, locate: locateIn(staleBackend) },
+    asOf: (kv) => createStore(backendWith({ kv }), lifetime),
     locate: locateIn(backend),
     async repair(call) {
       const given = checkOptions<RepairOptions>('repair', call, {

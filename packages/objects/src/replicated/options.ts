@@ -93,6 +93,11 @@ export interface ReplicatedObjectsOptions {
   readonly retentionMs?: number | undefined;
   /** How long after its writer's last heartbeat an upload is abandoned. @default 10 minutes */
   readonly uploadTimeoutMs?: number | undefined;
+  /**
+   * Asked before the chunks of dead objects are removed. False keeps them until a later pass.
+   * @private
+   */
+  readonly mayCollect?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /** Drives timeouts and background repair. @default systemClock */
   readonly clock?: Clock | undefined;
   /** The source of ids, which must differ between nodes and restarts. @default Math.random */
@@ -101,7 +106,7 @@ export interface ReplicatedObjectsOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-type Optional = 'directory' | 'fileSystem' | 'signal';
+type Optional = 'mayCollect' | 'directory' | 'fileSystem' | 'signal';
 
 export type Settings = {
   readonly [Name in Exclude<
@@ -144,6 +149,7 @@ export function settingsOf(options: ReplicatedObjectsOptions): Settings {
     lostAfterMs: number(0),
     retentionMs: number(0),
     uploadTimeoutMs: positive,
+    mayCollect: callable,
     clock: CLOCK,
     random: callable,
     signal: abortSignal,
@@ -189,6 +195,7 @@ export function settingsOf(options: ReplicatedObjectsOptions): Settings {
     lostAfterMs: given.lostAfterMs ?? 5 * MINUTE_MS,
     retentionMs: given.retentionMs ?? 10 * MINUTE_MS,
     uploadTimeoutMs: given.uploadTimeoutMs ?? 10 * MINUTE_MS,
+    mayCollect: given.mayCollect,
     clock: given.clock ?? systemClock,
     random,
   };

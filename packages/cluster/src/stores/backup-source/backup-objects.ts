@@ -1,6 +1,6 @@
 /**
- * Streams one object store into a backup, through its public reads. Each object is one whole
- * version; the store is no point in time.
+ * Streams one object store into a backup, as it was in a snapshot of the cluster's state. A backup
+ * without a quorum has no snapshot, and only each object is one whole version.
  *
  * An object without an intact copy is left out with a warning, because it would otherwise prevent
  * every backup of the others. So is one on members that are down, if the backup may be stale. Any
@@ -9,6 +9,7 @@
  * Memory: the first piece of each object that is read ahead.
  */
 import type { ObjectContent, ObjectStore } from '@ds/objects';
+import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { within } from '../../member/polling.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { HostedObjects } from '../host/hosted-objects.ts';
@@ -18,7 +19,7 @@ import { type ObjectPiece, PieceCounter } from './object-pieces.ts';
 const PIECE_BYTES = 2 ** 20;
 const PIECES_PER_PAGE = 256;
 const OBJECTS_AHEAD = 8;
-/** Of an object that is replaced, and collected, while it is being read. */
+/** Of an object that is replaced, and collected, while a stale backup reads it. */
 const MAX_ATTEMPTS = 3;
 const MAX_NAMED_LOSSES = 100;
 const OPEN_MS = 15_000;
@@ -30,22 +31,24 @@ interface Named {
 
 interface Source {
   readonly store: ObjectStore;
+  /** Adds the objects whose keys `store` lacks. */
+  readonly later?: ObjectStore | undefined;
   /** Given for a stale backup: whether each chunk of the object is on a member that is up. */
   readonly isReachable?: (key: string) => Promise<boolean>;
 }
 
+/** @param snapshots the first decides, and a later one adds the keys that are new */
 export async function* objectStoreSections(
   hosted: HostedObjects,
   { name, replicas }: Named,
+  snapshots: readonly [first: CoordinationSnapshot, later: CoordinationSnapshot | undefined],
   signal: AbortSignal,
 ): AsyncGenerator<Section> {
-  const isBeingRestored = async (): Promise<boolean> =>
-    (await hosted.restoreMarks(signal)).has(name);
-  const wasBeingRestored = await isBeingRestored();
-  const store = await hosted.open(name, signal);
+  const store = await hosted.openAt(name, snapshots[0], signal);
+  const later = snapshots[1] && (await hosted.openAt(name, snapshots[1], signal));
   yield { type: 'object-store', name, replicas };
-  const { objects, bytes, warnings } = yield* pagesOf({ store }, signal);
-  if (wasBeingRestored || (await isBeingRestored())) {
+  const { objects, bytes, warnings } = yield* pagesOf({ store, later }, signal);
+  if (snapshots.some((snapshot) => snapshot && hosted.isBeingRestoredAt(name, snapshot))) {
     warnings.push('its restore was not finished, so it lacks objects of the earlier backup');
   }
   yield { type: 'object-store-end', objects, bytes, warnings };
@@ -110,13 +113,24 @@ async function* piecesOfStore(
   lost: string[],
   signal: AbortSignal,
 ): AsyncGenerator<ObjectPiece> {
-  const { listAll } = await import('@ds/objects/internal');
   const ahead: AsyncIterable<ObjectPiece>[] = [];
-  for await (const { key } of listAll(source.store, { signal })) {
-    ahead.push(started(piecesOfKey(source, key, lost, signal)));
+  for await (const [key, store] of keysOf(source, signal)) {
+    ahead.push(started(piecesOfKey({ ...source, store }, key, lost, signal)));
     if (ahead.length === OBJECTS_AHEAD) yield* ahead.shift()!;
   }
   for (const pieces of ahead) yield* pieces;
+}
+
+async function* keysOf(
+  { store, later }: Source,
+  signal: AbortSignal,
+): AsyncGenerator<[key: string, store: ObjectStore]> {
+  const { listAll } = await import('@ds/objects/internal');
+  for await (const { key } of listAll(store, { signal })) yield [key, store];
+  if (later === undefined) return;
+  for await (const { key } of listAll(later, { signal })) {
+    if (!(await store.head(key, { signal }))) yield [key, later];
+  }
 }
 
 /** Requests the first item now. */

@@ -1,9 +1,10 @@
 /**
- * The part of a backup that is one instant: all Raft stores, and the cluster's own keys and journal.
- * Their snapshots are taken together, before anything is read (cut.ts of `@ds/raft-store`).
+ * The part of a backup that is one instant: all Raft stores, and the cluster's own state, which has
+ * its keys, its journal and the records of its objects. Their snapshots are taken together, before anything
+ * is read (cut.ts of `@ds/raft-store`).
  */
 import { KvError } from '@ds/kv';
-import type { KvStateMachineSnapshot } from '@ds/raft';
+import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { type CutSource, takeCut } from '@ds/raft-store/internal';
 import type { Cut } from '@ds/shard';
 import type { StoreInfo } from '../../interfaces/store.ts';
@@ -17,7 +18,7 @@ const KEEP_ALIVE_MS = 30_000;
 
 export class Instant {
   /** The cluster's own state, if it was asked for. */
-  state: KvStateMachineSnapshot | undefined;
+  state: CoordinationSnapshot | undefined;
   readonly #host: StoreHost;
   /** By the name of a store that has not been read yet. */
   readonly #waiting = new Map<

@@ -8,6 +8,7 @@ import type { StoreInfo } from '../../interfaces/store.ts';
 import { within } from '../../member/polling.ts';
 import { streamSnapshot, streamState } from '../../member/state-backup/state-format.ts';
 import { storesBeingRestored, surveyOf } from '../control-plane/store-status.ts';
+import { ChunkPin } from '../host/chunk-pins.ts';
 import type { StoreHost } from '../host/host.ts';
 import { type Section, writeSections } from './backup-format.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
@@ -61,14 +62,21 @@ async function* sectionsOf(
 
   yield manifestOf(host, hasObjects ? objectStores.length : undefined);
   const chosen = listed.filter((store) => wanted?.includes(store.name) ?? true);
-  await using instant = await Instant.take(host, chosen, wanted === undefined, signal);
-  for await (const bytes of instant.state
-    ? streamSnapshot(instant.state, host.parts, signal)
-    : []) {
-    yield { type: 'cluster-state', bytes };
-    await instant.keepAlive();
+  using pin = objectStores.length > 0 ? new ChunkPin(host, signal) : undefined;
+  await pin?.renew();
+  await using instant = await Instant.take(host, chosen, !wanted || pin !== undefined, signal);
+  async function* keepingAlive(sections: AsyncIterable<Section>): AsyncGenerator<Section> {
+    for await (const section of sections) {
+      // Before the section, so that no trailer is written once the pin has lapsed.
+      await Promise.all([instant.keepAlive(), pin?.renew()]);
+      yield section;
+    }
   }
-  instant.releaseState();
+
+  if (!wanted)
+    yield* keepingAlive(stateSections(streamSnapshot(instant.state!, host.parts, signal)));
+  if (!pin) instant.releaseState();
+  let hasLaterStore = false;
   for (const storeName of new Set(wanted?.filter((store) => all.includes(store)) ?? all)) {
     const taken = instant.claim(storeName);
     await using _ = taken?.cut;
@@ -79,13 +87,21 @@ async function* sectionsOf(
     if (store === undefined && wanted) throw notFound(storeName, all);
     if (store === undefined) continue;
     yield headerOf(host, store);
-    for await (const section of contentsOf(host, store, signal, { taken: taken?.cut })) {
-      yield section;
-      await instant.keepAlive();
-    }
+    yield* keepingAlive(contentsOf(host, store, signal, { taken: taken?.cut }));
+    hasLaterStore ||= taken === undefined;
   }
-  // Last, so that the objects to which the other stores refer are in the backup.
-  for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
+  if (!pin) return;
+
+  // A store that was read after the instant may refer to newer objects.
+  await using later = hasLaterStore ? await Instant.take(host, [], true, signal) : undefined;
+  const snapshots = [instant.state!, later?.state] as const;
+  for (const store of objectStores) {
+    yield* keepingAlive(objectStoreSections(host.objects, store, snapshots, signal));
+  }
+}
+
+async function* stateSections(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Section> {
+  for await (const bytes of chunks) yield { type: 'cluster-state', bytes };
 }
 
 /** A scheduled backup would otherwise replace the one that is being restored by one without its data. */
@@ -127,11 +143,7 @@ async function* staleSectionsOf(
   const objectStores = [...allObjectStores].filter(([store]) => wanted?.includes(store) ?? true);
 
   yield manifestOf(host, hasObjects ? objectStores.length : undefined);
-  if (wanted === undefined) {
-    for await (const bytes of streamState(host.parts, signal)) {
-      yield { type: 'cluster-state', bytes };
-    }
-  }
+  if (wanted === undefined) yield* stateSections(streamState(host.parts, signal));
   for (const storeName of new Set(wanted?.filter((store) => all.includes(store)) ?? all)) {
     const { status, diagnoses } = await surveyOf(host, signal);
     const store = status.stores.find((each) => each.name === storeName);
