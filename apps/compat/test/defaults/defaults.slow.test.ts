@@ -7,7 +7,10 @@ import { missingFromUpgradeGuide } from '../api/upgrade-guide.ts';
 import { changesSince, extract, extractFile, type Recording } from './extract.ts';
 
 /** The intended changes, each with the words by which UPGRADING.md lists it. */
-const ACCEPTED: Readonly<Record<string, string>> = {};
+const ACCEPTED: Readonly<Record<string, string>> = {
+  '@ds/cluster RestoreClusterOptions.skipVersions':
+    'positions, versions and fencing tokens no longer fit in 32 bits',
+};
 const GOLDEN = join(import.meta.dirname, 'golden');
 
 if (RECORDED_RELEASE !== undefined) {

@@ -71,8 +71,7 @@ async function restored(from = backup, startsC = true) {
   const b = await cluster.member('b');
   cluster.world.addNode('a', async (environment) => {
     const options = { file: 'backup', name: 'simulated', directory: 'data', members: MEMBERS };
-    const { fileSystem, random } = environment;
-    await restoreClusterFrom(() => from, fileSystem, options, random);
+    await restoreClusterFrom(() => from, environment.fileSystem, options, environment);
     return open(environment);
   });
   const { clock } = (await storeHostOf(b)).parts;

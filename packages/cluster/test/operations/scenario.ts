@@ -2,18 +2,20 @@
  * One seeded run of an operator's work on a store that is in use. The seed chooses the topology and a
  * few steps: alterations, member changes, repairs, backups, and mistakes with disks and names. Each
  * command runs beside a crash, pause or partition, which may last until the command has ended. Some
- * runs end with the loss of the majority. It checks:
+ * runs end with the loss of the majority, or with the restore of a backup. It checks:
  *  1. Every command ends. Once the fault is over, repeating it succeeds or is refused.
  *  2. `status` becomes clean after each step, and then the store serves.
  *  3. The store and every backup have the acknowledged writes and the bank's total.
  *  4. Every index equals a scan.
  *  5. A member on a foreign disk does not serve, and a removed one does not rejoin.
+ *  6. A reader with a saved position misses no record of the journal, and keeps no lost one.
  */
 import { drawOne, seededRandom } from '@ds/sim';
 import type { StoreDefinition } from '../../src/index.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import type { Readers } from './readers.ts';
 import { NAMES, Site } from './site.ts';
-import { loseMajority, STEPS, type Step } from './steps.ts';
+import { loseMajority, restore, STEPS, type Step } from './steps.ts';
 import { Workload } from './workload.ts';
 
 export const DEFINITIONS: readonly StoreDefinition[] = [
@@ -31,13 +33,15 @@ export const DEFINITIONS: readonly StoreDefinition[] = [
 ];
 const STEPS_PER_RUN = 2;
 const DISASTER_SHARE = 0.15;
+const RESTORE_EVERY = 5;
 
-export type OperationsRun = Site['counts'] & {
-  readonly acknowledged: number;
-  readonly transfers: number;
-  readonly crashes: number;
-  readonly events: number;
-};
+export type OperationsRun = Site['counts'] &
+  Readers['counts'] & {
+    readonly acknowledged: number;
+    readonly transfers: number;
+    readonly crashes: number;
+    readonly events: number;
+  };
 
 /** @param steps replaces the steps that the seed would choose */
 export async function runOperations(seed: number, steps?: readonly Step[]): Promise<OperationsRun> {
@@ -46,6 +50,8 @@ export async function runOperations(seed: number, steps?: readonly Step[]): Prom
   const members = NAMES.slice(0, drawOne(random, [3, 3, 4]));
   const drawn = Array.from({ length: STEPS_PER_RUN }, () => drawOne(random, STEPS));
   if (random() < DISASTER_SHARE) drawn[STEPS_PER_RUN - 1] = loseMajority;
+  // By the remainder, so that a few consecutive seeds include one.
+  if (seed % RESTORE_EVERY === 0) drawn.push(restore);
 
   await using cluster = new SimulatedCluster({ members: [...members], world: { seed } });
   const client = await cluster.connect('x', members);
@@ -59,6 +65,7 @@ export async function runOperations(seed: number, steps?: readonly Step[]): Prom
       site.moveOperator();
       await step(site, await site.info());
       await site.awaitHealth();
+      await site.readers.advance(site.operator.id);
     }
     await cluster.run(workload.stop());
     // A multi-leader replica learns of the last write a moment later.
@@ -71,5 +78,12 @@ export async function runOperations(seed: number, steps?: readonly Step[]): Prom
   }
   const { events, crashes } = cluster.world.counts();
   const { transfers, acknowledged } = workload;
-  return { ...site.counts, acknowledged: acknowledged.length, transfers, crashes, events };
+  return {
+    ...site.counts,
+    ...site.readers.counts,
+    acknowledged: acknowledged.length,
+    transfers,
+    crashes,
+    events,
+  };
 }

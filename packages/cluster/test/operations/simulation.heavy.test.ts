@@ -13,7 +13,13 @@ it('status is not clean while a replaced member still opens its empty replicas',
 });
 
 function checkCoverage(runs: readonly OperationsRun[]): void {
-  for (const field of ['commands', 'acknowledged', 'transfers', 'crashes'] as const) {
+  for (const field of [
+    'commands',
+    'acknowledged',
+    'transfers',
+    'crashes',
+    'lostHistories',
+  ] as const) {
     expect(
       runs.reduce((sum, run) => sum + run[field], 0),
       field,

@@ -1,10 +1,11 @@
 /** A simulated installation with the store 's', as its operator sees and commands it. */
-import { drawInteger, drawOne, type Random, type World } from '@ds/sim';
+import { drawInteger, drawOne, type Random, seededRandom, type World } from '@ds/sim';
 import type { StoreInfo } from '../../src/index.ts';
 import { wireError } from '../../src/operator/admin/admin-protocol.ts';
 import type { Operations } from '../../src/operator/admin/cluster-operations.ts';
 import { type Given, Operator } from '../stores/operator.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { Readers } from './readers.ts';
 import type { Workload } from './workload.ts';
 
 export const NAMES: readonly string[] = [...'abcdefghi'];
@@ -26,6 +27,7 @@ export class Site {
   readonly world: World;
   readonly random: Random;
   readonly workload: Workload;
+  readonly readers: Readers;
   readonly counts = { commands: 0, refusals: 0, stalls: 0, interrupts: 0, backups: 0 };
   /** What has happened, for the message of a failure. */
   readonly history: string[] = [];
@@ -38,6 +40,7 @@ export class Site {
     this.world = cluster.world;
     this.random = random;
     this.workload = workload;
+    this.readers = new Readers(cluster, seededRandom(cluster.world.seed, 'readers'));
     this.members = members;
     this.operator = new Operator(cluster, members[0]!, STALL_TIMEOUT_MS);
   }

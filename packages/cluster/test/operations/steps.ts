@@ -3,10 +3,11 @@
  * docs/operations.md until the site can become healthy again.
  */
 import { drawInteger, drawOne } from '@ds/sim';
-import { backupStores } from '../../src/admin.ts';
+import { backupStores, restoreStores } from '../../src/admin.ts';
 import type { StoreChanges, StoreInfo } from '../../src/index.ts';
 import { whyNotReady } from '../../src/operator/admin/health.ts';
 import { forceNewClusterOn } from '../../src/operator/backup/force-new-cluster.ts';
+import { restoreClusterFrom } from '../../src/operator/backup/restore-cluster.ts';
 import { checkDefinition, hasLeader } from '../../src/stores/definition.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect, contentsOf } from '../backup/contents.ts';
@@ -202,8 +203,14 @@ export const loseMajority: Step = async (site) => {
   if (holders.length === 0) return;
   const self = drawOne(random, holders);
   const lost = site.membersBut(self);
+  if (random() < 0.5) {
+    site.note(`${self} misses the last records`);
+    world.partition([[self], lost]);
+    await site.readers.advance(lost[0]!);
+  }
   site.note(`only ${self} survives`);
   for (const id of lost) world.crash(id, { disk: 'lost' });
+  world.heal();
   site.members = [self];
   site.moveOperator();
   if (random() < 0.5) {
@@ -225,7 +232,7 @@ export const loseMajority: Step = async (site) => {
   world.crash(self, { disk: 'process' });
   world.restart(self, async (environment) => {
     const survivor = { name: 'simulated', directory: 'data', self };
-    await forceNewClusterOn(environment.fileSystem, survivor, environment.random);
+    await forceNewClusterOn(environment.fileSystem, survivor, environment);
     return cluster.opener({ members })(environment);
   });
   for (const id of fresh) {
@@ -237,6 +244,31 @@ export const loseMajority: Step = async (site) => {
   await cluster.until(() => survivor.status().raft.configuration.voters.length === members.length);
   await world.runFor(3_000);
   await new Operator(cluster, self).followRemedies();
+};
+
+/** All members are lost some time after a backup. The operator may restore it a second time. */
+export const restore: Step = async (site) => {
+  const { cluster, world, random, readers, members } = site;
+  await quiesce(site);
+  const backup = await cluster.run(collect(backupStores(await cluster.member(site.operator.id))));
+
+  for (let left = drawInteger(random, 1, 2); left > 0; left -= 1) {
+    await readers.advance(site.operator.id);
+    const self = drawOne(random, members);
+    site.note(`all are lost, and ${self} restores a backup`);
+    for (const id of members) world.crash(id, { disk: 'lost' });
+    const open = cluster.opener({ members, bootstrap: false });
+    for (const id of site.membersBut(self)) world.restart(id, open);
+    world.restart(self, async (environment) => {
+      const options = { file: 'backup', name: 'simulated', directory: 'data', self, members };
+      await restoreClusterFrom(() => backup, environment.fileSystem, options, environment);
+      return open(environment);
+    });
+    await cluster.run(restoreStores(await cluster.member(self), { read: () => backup }));
+  }
+
+  const client = await cluster.connect(`x${site.history.length}`, members);
+  site.workload.moveTo(await cluster.run(client.store('s', undefined, { encoding: 'json' })));
 };
 
 export const STEPS: readonly Step[] = [

@@ -14,7 +14,7 @@ export class Workload {
   transfers = 0;
   readonly #world: World;
   readonly #random: Random;
-  readonly #store: StoreHandle<ValueOf<'json'>>;
+  #store: StoreHandle<ValueOf<'json'>>;
   readonly #hasBank: boolean;
   #writers: Promise<void>[] = [];
   #isWriting = false;
@@ -26,6 +26,11 @@ export class Workload {
     this.#random = random;
     this.#store = store;
     this.#hasBank = reads.includes('linearizable') && !lossyFailover;
+  }
+
+  /** Continues with the store of a restored cluster. */
+  moveTo(store: StoreHandle<ValueOf<'json'>>): void {
+    this.#store = store;
   }
 
   async fill(): Promise<void> {

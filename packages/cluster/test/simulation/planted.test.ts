@@ -14,6 +14,7 @@ const OPTIONS = {
 const FIRST_SEEDS: Record<string, number> = {
   'close keeps its locks until the lease expires': 50,
   'a converted store reuses versions': 0,
+  'a restored journal takes a lost position for a valid one': 1,
   'a backup ignores the commit records': 125,
   'a member is removed without handing over its replicas': 1,
   'a command waits for moves that are complete': 0,

@@ -125,11 +125,11 @@ class Life {
     environment: NodeEnvironment,
     isCopy: boolean,
   ): Promise<{ cluster?: MemberHandle }> {
-    const { fileSystem, self, random } = environment;
+    const { fileSystem, self } = environment;
     if (isCopy) await copyDirectory(fileSystem, 'copy', 'data');
     const options = { name: 'simulated', directory: 'data', self };
     try {
-      this.#told = this.#tell(await forceNewClusterOn(fileSystem, options, random));
+      this.#told = this.#tell(await forceNewClusterOn(fileSystem, options, environment));
     } catch (error) {
       if ((error as RaftError).code !== 'RAFT_UNSAFE_CHANGE') throw error;
       this.#isHopeless = true;

@@ -139,7 +139,7 @@ it('status names only commands that work while most members are on empty volumes
   world.crash('a', { disk: 'process' });
   world.restart('a', async (environment) => {
     const survivor = { name: 'simulated', directory: 'data', self: 'a' };
-    await forceNewClusterOn(environment.fileSystem, survivor, environment.random);
+    await forceNewClusterOn(environment.fileSystem, survivor, environment);
     return cluster.opener({})(environment);
   });
   await world.runFor(12_000);
@@ -164,7 +164,7 @@ describe.each([
     const survivor = { name: 'simulated', directory: 'data', self: 'a' };
     const members = ['a', ...replacements];
     world.restart('a', async (environment) => {
-      await forceNewClusterOn(environment.fileSystem, survivor, environment.random);
+      await forceNewClusterOn(environment.fileSystem, survivor, environment);
       return cluster.opener({ members })(environment);
     });
     for (const id of replacements) {

@@ -39,8 +39,8 @@ export const entrance: Entrance = {
       segmentBytes: SEGMENT_BYTES,
     }),
 
-  restore({ self, fileSystem, random }, backup, members) {
+  restore({ self, fileSystem, random, clock }, backup, members) {
     const options = { file: 'backup', name: NAME, directory: DIRECTORY, self, members };
-    return restoreClusterFrom(() => backup, fileSystem, options, random);
+    return restoreClusterFrom(() => backup, fileSystem, options, { random, clock });
   },
 };

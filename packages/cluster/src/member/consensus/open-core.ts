@@ -64,11 +64,7 @@ export async function openCore<Member>(
     address === undefined ? { transport: withoutSetPeer(transport) } : { transport, address };
   const { node, machine, store, log } = await openReplica({
     ...storage,
-    openMachine(store) {
-      // An engine with small pages has a lower limit.
-      const maxKeyBytes = Math.min(MAX_KEY_BYTES, store.maxKeyBytes - KEY_OVERHEAD_BYTES);
-      return openCoordinationMachine({ ...machineOptions, store, maxKeyBytes });
-    },
+    openMachine: (store) => openMachine(store, machineOptions),
     raft: { ...raft, ...network, members, clock },
   });
   try {
@@ -80,6 +76,15 @@ export async function openCore<Member>(
     await store.close();
     throw error;
   }
+}
+
+export function openMachine(
+  store: KeyValueStore,
+  options: CoreOptions['machine'],
+): Promise<CoordinationMachine> {
+  // An engine with small pages has a lower limit.
+  const maxKeyBytes = Math.min(MAX_KEY_BYTES, store.maxKeyBytes - KEY_OVERHEAD_BYTES);
+  return openCoordinationMachine({ ...options, store, maxKeyBytes });
 }
 
 /**

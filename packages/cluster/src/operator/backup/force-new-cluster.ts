@@ -1,11 +1,19 @@
 /**
  * Disaster recovery by forced reconfiguration: after the permanent loss of a majority, or of all
  * members if a backup of one data directory remains.
+ *
+ * Like a restore, it skips the versions and the journal's positions that lost writes may have had.
  */
+
+import { type Clock, systemClock } from '@ds/clock';
 import { checkOptions, type Fields, name, required } from '@ds/internal';
+import { skipLostPositions } from '@ds/journal/internal';
+import { skipLostIndexes } from '@ds/raft/internal';
 import { forceNewReplica } from '@ds/raft/server';
 import type { FileSystem } from '@ds/storage';
 import { openLsmStore } from '@ds/storage-lsm';
+import { MACHINE_OPTIONS } from '../../api/embedded/machine-options.ts';
+import { openMachine } from '../../member/consensus/open-core.ts';
 import { memberFileSystem } from '../../member/files/member-file-system.ts';
 
 /** Options of {@link forceNewCluster}. */
@@ -26,6 +34,12 @@ export interface ForceNewClusterResult {
   readonly keptVersion: number;
   /** A lower bound on the number of later committed writes that are lost. */
   readonly lostChanges: number;
+}
+
+/** What a simulation replaces. */
+export interface RecoveryPorts {
+  readonly random?: (() => number) | undefined;
+  readonly clock?: Pick<Clock, 'now'> | undefined;
 }
 
 const FIELDS: Fields<ForceNewClusterOptions> = {
@@ -57,9 +71,17 @@ export async function forceNewCluster(
 export async function forceNewClusterOn(
   fileSystem: FileSystem,
   { name: clusterId, directory, self = 'a' }: ForceNewClusterOptions,
-  random?: () => number,
+  { random, clock = systemClock }: RecoveryPorts = {},
 ): Promise<ForceNewClusterResult> {
   const replica = { fileSystem, directory, self, clusterId, random, openStore: openLsmStore };
   const { keptIndex, lostEntries } = await forceNewReplica(replica);
+
+  const nowMs = clock.now();
+  await skipLostIndexes({
+    ...replica,
+    nowMs,
+    openMachine: (store) => openMachine(store, MACHINE_OPTIONS),
+    amend: (keys, id) => skipLostPositions(keys, { id, nowMs }),
+  });
   return { keptVersion: keptIndex, lostChanges: lostEntries };
 }

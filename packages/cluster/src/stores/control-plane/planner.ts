@@ -21,6 +21,7 @@ import {
   nextPlacement,
   placeStore,
 } from './placement.ts';
+import { reconfigure } from './reconfigure.ts';
 
 /** The time for a member that has appeared to open its replicas, and to send its next report. */
 const MEASURING_MS = 3_000;
@@ -103,32 +104,15 @@ export class Planner {
     await this.#host.catalog.updateStore(name, edit, this.#host.closed);
   }
 
-  /**
-   * Tells the shards of a Raft store which release all members have reached. As in an alteration,
-   * the configuration is recorded before any shard gets it. An alteration that begins meanwhile
-   * builds on it, and installs a later one.
-   */
-  async #upgrade({ name, id }: StoreRecord): Promise<void> {
+  /** Tells the shards of a Raft store which release all members have reached. */
+  #upgrade(store: StoreRecord): Promise<void> {
     const host = this.#host;
-    const { catalog, closed } = host;
-    const propose = (store: StoreRecord | undefined): StoreRecord | undefined => {
+    const changeOf = (latest: StoreRecord) => {
       const layout = host.layout();
-      if (store?.id !== id || store.pending || !isUpgradeDue(store, layout)) return store;
-      const { config } = store;
-      const release = commonRelease(layout);
-      return { ...store, pending: { ...config!, epoch: config!.epoch + 1, release } };
+      const isDue = !latest.pending && isUpgradeDue(latest, layout);
+      return isDue ? { release: commonRelease(layout) } : undefined;
     };
-    await catalog.updateStore(name, propose, closed);
-    const store = catalog.stores.get(name);
-    const pending = store?.id === id && !store.alteration ? store.pending : undefined;
-    const raft = host.hosted(id)?.raft;
-    if (pending === undefined || raft === undefined) return;
-    await configureShards(raft.store, store!.shards.length, pending, closed);
-    const confirm = (latest: StoreRecord | undefined): StoreRecord | undefined =>
-      latest?.id === id && latest.pending?.epoch === pending.epoch
-        ? { ...latest, config: pending, pending: undefined }
-        : latest;
-    await catalog.updateStore(name, confirm, closed);
+    return reconfigure(host, store, changeOf, host.closed);
   }
 
   /** Begins an alteration that changes nothing, and so only gives the indexes their missing entries. */
