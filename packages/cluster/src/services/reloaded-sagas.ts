@@ -51,7 +51,8 @@ export function openOrShareSagas(
       }
       return open.sagas;
     }
-    const sagas = await openSagas({ ...settings, sagas: definitions, journal, clock, random });
+    const ports = { journal, clock, random, onProblem };
+    const sagas = await openSagas({ ...settings, ...ports, sagas: definitions });
     const close = sagas.close.bind(sagas);
     let isClosing = false;
     const closeNow: typeof close = async (options) => {

@@ -148,8 +148,6 @@ it('status reports an outbox that is stalled, and a drop what it could not deliv
 });
 
 it('a client sees a saga as soon as its start is committed, and learns of a refusal', async () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   const { cluster, member, client, shop } = await shopWith();
   const ship = saga<string>('ship').signal<'paid', number>('paid');
   const sagas = await cluster.run(openSagas(member, [ship]));

@@ -1,5 +1,5 @@
 import { saga } from '@ds/saga';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { openSagas } from '../../src/services.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
@@ -43,8 +43,6 @@ it('each committed signal reaches its saga once and in order, although three wor
 });
 
 it('a saga starts with its record, and a request that it refuses is kept and reported', async () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   await using cluster = new SimulatedCluster({ members: ['a'] });
   const member = await cluster.member('a');
   const ship = saga<string>('ship').signal<'paid', number>('paid');
@@ -70,5 +68,5 @@ it('a saga starts with its record, and a request that it refuses is kept and rep
   await cluster.world.runFor(1_000);
   expect(await cluster.run(sagas.result('s'))).toEqual({ paid: 5 });
   expect(await cluster.run(member.journal.head('saga-refused/requests'))).toBe(1);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("there is no saga 'unknown'")]]);
+  expect(cluster.alerts).toEqual([expect.stringContaining("there is no saga 'unknown'")]);
 });
