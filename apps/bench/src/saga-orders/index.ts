@@ -20,7 +20,7 @@ export const bench: Bench = {
   ours: 'ours',
   peers: ['dbos'],
   measures: [
-    ...measuresOf('one process', 'ratio >= 5', 'ratio >= 0.85'),
-    ...measuresOf('web and two workers', 'ratio >= 2', 'ratio >= 1'),
+    ...measuresOf('one process', 'ratio >= 10', 'ratio >= 1.5'),
+    ...measuresOf('web and two workers', 'ratio >= 5', 'ratio >= 1'),
   ],
 };

@@ -1,7 +1,10 @@
 /** One node's process. Its argument is its settings, as JSON. */
 import { ClusterCache } from '@ds/cache/cluster';
 import { openRaftMember } from '@ds/raft';
+import { openRaftJournal } from '@ds/raft/journal';
 import { openRing } from '@ds/raft/ring';
+import { openSagas, saga } from '@ds/saga';
+import { openLsmStore } from '@ds/storage-lsm';
 import { openWebSocketTransport } from '@ds/transport-ws';
 
 const { self, peers, secret, directory } = JSON.parse(process.argv[2]!);
@@ -23,3 +26,10 @@ await openRaftMember({
   execute: (state, value: number) => void (state.value = value),
   query: (state) => state.value,
 });
+const journal = await openRaftJournal({
+  ring,
+  name: 'orders',
+  directory: `${directory}/orders`,
+  openStore: openLsmStore,
+});
+await openSagas({ journal, sagas: [saga('order', (ctx) => ctx.receive('paid'))] });

@@ -1,4 +1,4 @@
-/** Three fresh nodes, each with a ring, a cache and a group. */
+/** Three fresh nodes, each with a ring, a cache, a group and a saga worker. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,7 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { ClusterCache } from '@ds/cache/cluster';
 import { freePorts } from '@ds/demo';
 import { connectRaftGroup, type RaftCalls } from '@ds/raft';
+import { connectRaftJournal } from '@ds/raft/journal';
 import { connectRing, type RingClient } from '@ds/raft/ring';
+import { openSagas } from '@ds/saga';
 import type { Transport } from '@ds/transport';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { recordOf } from '../cache-redis/load.ts';
@@ -126,6 +128,8 @@ async function idle(): Promise<Figures> {
   for (const [transport, ring] of clients) {
     stack.use(openCache(transport, ring));
     await watch(stack, transport, () => {});
+    const journal = stack.use(connectRaftJournal({ members, transport, name: 'orders' }));
+    stack.use(await openSagas({ journal, sagas: [] }));
   }
   // Each watch renews its request every ten seconds, so a shorter time would see all renewals or none.
   const ofWeb = await idleCores(servers, { warmUpMs: 500, measureMs: 10_000 });

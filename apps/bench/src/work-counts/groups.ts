@@ -17,7 +17,7 @@ import { HashRing, nextView, preferenceList } from '@ds/hashring';
 import { openKv } from '@ds/kv';
 import { openMemoryGroup } from '@ds/raft/memory';
 import { RateLimiter } from '@ds/ratelimit';
-import { openMemorySagas, saga } from '@ds/saga';
+import { openSagas, saga } from '@ds/saga';
 import type { TypedStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { openBtree } from '@ds/storage-btree';
@@ -131,13 +131,14 @@ export const raftLife: Group = (row) =>
     await group.close();
   });
 
+// The sagas use `openSagas`, because `openMemorySagas` adds replays that only tests pay for.
 export const sagaSteps: Group = async (row) => {
   const order = saga('order', async (ctx) => {
     await ctx.step('reserve', { run: () => 1, compensate: () => {} });
     await ctx.step('charge', { run: () => true });
     return ctx.pivot('ship', { run: () => 'sent' });
   });
-  const sagas = await openMemorySagas({ sagas: [order] });
+  const sagas = await openSagas({ store: new MemoryStore(), sagas: [order] });
   await row('saga: three steps', 16, async (i) =>
     (await sagas.start(order, `order-${i}`)).result(),
   );
@@ -145,14 +146,14 @@ export const sagaSteps: Group = async (row) => {
 
 export const sagaCalls: Group = async (row) => {
   const order = saga('order', (ctx) => ctx.receive('card', { timeoutMs: 86_400_000 }));
-  const sagas = await openMemorySagas({ sagas: [order] });
+  const sagas = await openSagas({ store: new MemoryStore(), sagas: [order] });
   await row('saga: start, signal, receive', 16, async (i) => {
     const run = await sagas.start(order, `order-${i}`);
     await sagas.signal(`order-${i}`, 'card', 'good');
     await run.result();
   });
   await row('saga: open and close', 2, async () =>
-    (await openMemorySagas({ sagas: [order] })).close(),
+    (await openSagas({ store: new MemoryStore(), sagas: [order] })).close(),
   );
 };
 
