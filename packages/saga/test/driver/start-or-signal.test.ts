@@ -41,6 +41,16 @@ describe('a signal', () => {
   });
 
   const receive = { type: 'turn', asked: [{ step: 'x', kind: 'receive', names: ['x'] }] };
+  const written = saga('a', async () => {});
+  const waiting = () => coreOf(written, receive);
+
+  it('of the owner that a function awaits is delivered, with its key', async () => {
+    expect(await send(waiting(), { signal: { name: 'x', payload: 1 } })).toEqual({
+      isNew: false,
+      events: [{ type: 'delivered', step: 'x', name: 'x', result: 1, key: 'k' }],
+    });
+  });
+
   const outline = { name: 'a', version: once.version, steps: once.steps, isOutline: true };
 
   it.each<[string, RunCore, Given]>([
@@ -48,14 +58,15 @@ describe('a signal', () => {
     ['would overtake a message', coreOf(once), { unread: 'x' }],
     ['would overtake an unchecked signal', coreOf(once, { type: 'signal-sent', name: 'x' }), {}],
     ['cannot be checked by its sender', coreOf(outline), {}],
+    ['a function does not await', waiting(), { signal: { name: 'y' } }],
+    ['a function awaits, but has a key', waiting(), { idempotencyKey: 'i' }],
     [
-      'is for a function',
-      coreOf(
-        saga('a', async () => {}),
-        receive,
-      ),
-      {},
+      'a function awaits, but has a handle',
+      waiting(),
+      { start: { ...startOf(written), reuseId: false } },
     ],
+    ['a function awaits, but has a receipt', waiting(), { requestId: 'r' }],
+    ['a function awaits, but would overtake a message', waiting(), { unread: 'x' }],
     [
       'is for the next run',
       coreOf(once, { type: 'cancelled', reason: 'no' }),

@@ -42,4 +42,5 @@ function evidence(runs: readonly FunctionsRun[]): void {
   const sum = (field: keyof FunctionsRun) => runs.reduce((total, run) => total + run[field], 0);
   for (const field of fields) expect(sum(field), field).toBeGreaterThan(runs.length / 4);
   expect(sum('mismatches')).toBeGreaterThan(0);
+  expect(sum('direct')).toBeGreaterThan(0);
 }
