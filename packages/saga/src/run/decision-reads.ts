@@ -14,6 +14,22 @@ import type { LoadedSaga } from './loaded-saga.ts';
 import { mayRunFunction } from './owner-transitions.ts';
 import type { PendingEvent, RunDependencies } from './run-contract.ts';
 
+/**
+ * The reads that can share the round trip of a saga's history, where processes share the journal. The inbox
+ * may then be a moment older than the history. That is safe, because a change of it expects its cursor's version.
+ */
+export async function readBesideHistory<Tx>(
+  { view }: LoadedSaga<Tx>,
+  pending: () => readonly PendingEvent<Tx>[],
+  { clientView }: RunDependencies<Tx>['ownership'],
+): Promise<void> {
+  // The request for which the saga is loaded arrives later in this tick.
+  await undefined;
+  const needsInbox = pending().some(({ readsInbox }) => readsInbox);
+  // A client must know which worker to notify.
+  await Promise.all([needsInbox && view.read(true), clientView?.refresh()]);
+}
+
 /** Starts the reads, and returns their promise. Returns undefined if there is nothing to wait for. */
 export function readForDecision<Tx>(
   saga: LoadedSaga<Tx>,
@@ -21,6 +37,7 @@ export function readForDecision<Tx>(
   { isShared, context }: Pick<RunDependencies<Tx>, 'isShared' | 'context'>,
 ): Promise<unknown> | undefined {
   const reading = readInbox(saga, requests, isShared);
+  saga.view.isReadAhead = false;
   if (!mayNeedReplay(saga)) return reading;
   const replay = FunctionReplay.of(saga.core, context);
   return replay.isCurrent() ? reading : Promise.all([reading, replay.catchUp()]);
@@ -58,7 +75,7 @@ function mustReadInbox<Tx>(saga: LoadedSaga<Tx>, isRequested: boolean, isShared:
   if (view.isBehind) return true;
   // The inbox has been read before. A request needs it as it is now, and the notification of another
   // process's message may still be on its way.
-  if (view.inbox) return isRequested && isShared;
+  if (view.inbox) return isRequested && isShared && !view.isReadAhead;
   if (isRequested) return true;
 
   // A saga that was loaded from its history may have got messages while it was not in memory.
