@@ -12,6 +12,9 @@ import { threadPrograms } from '../../../scripts/build/app.ts';
 import program from '../../../scripts/build/program.ts';
 import { findChromium } from '../src/index.ts';
 
+// @boundaries-ignore how tests start Chromium is decided once, at the root
+export { CHROMIUM_ARGS } from '../../../scripts/testing/chromium.ts';
+
 /**
  * The Chromium executable. Page tests skip themselves if it is undefined.
  * @throws if Chromium is missing and `CI=true`
