@@ -1,4 +1,5 @@
 /** Prints the contents of any message, for the scenarios that do not name its fields. */
+import { textOf } from './machine.ts';
 import type { Field } from './recording.ts';
 
 const MAX_CHARACTERS = 400;
@@ -25,12 +26,9 @@ function print(value: unknown): string {
   return `{ ${properties.join(', ')} }`;
 }
 
-/** Printable ASCII stands for itself, and any other byte is escaped. */
+/** Text is quoted. Of binary data, only the size tells a visitor anything. */
 export function printBytes(bytes: Uint8Array): string {
-  const characters = Array.from(bytes, (byte) =>
-    byte >= 0x20 && byte < 0x7f
-      ? String.fromCharCode(byte)
-      : `\\x${byte.toString(16).padStart(2, '0')}`,
-  );
-  return `"${characters.join('')}"`;
+  const isText = bytes.every((byte) => byte >= 0x20 && byte < 0x7f);
+  if (isText) return `"${textOf(bytes)}"`;
+  return bytes.length === 1 ? '1 byte' : `${bytes.length} bytes`;
 }

@@ -145,14 +145,20 @@ export class Stage {
     // The world calls an invariant after every event. This one only observes.
     this.world.always(`the view of ${id}`, () => {
       const handle = handles(id);
-      if (handle === undefined) return undefined;
-      const { news = lastNews, ...shown } = view(handle, id);
+      const { news = lastNews, ...shown }: ReturnType<View<Handle>> =
+        handle === undefined ? this.#viewWhileDown(id, changes.at(-1)) : view(handle, id);
       if (news !== lastNews && news !== '') this.note('protocol', id, news);
       const text = JSON.stringify(shown);
       if (text !== lastView) changes.push({ ...shown, atMs: Math.ceil(this.world.now) });
       [lastView, lastNews] = [text, news];
       return undefined;
     });
+  }
+
+  /** A role and a timer end with their process. The rest shows what the node last had. */
+  #viewWhileDown(id: string, { detail = '', cells = [] }: Partial<NodeView> = {}): NodeView {
+    if (this.unstarted.has(id)) return { role: 'stopped', tone: 'bad', detail, cells };
+    return { role: 'starting', detail, cells };
   }
 }
 

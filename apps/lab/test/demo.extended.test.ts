@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
+import { BuiltDemo, CHROMIUM_ARGS, type RunningDemo, requireChromium } from '@ds/demo/built';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PROGRAMS } from '../programs.ts';
@@ -42,7 +42,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
   const requested = new Set<string>();
   beforeAll(async () => {
     server = built.run([]);
-    browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
+    browser = await chromium.launch({ executablePath: executablePath!, args: CHROMIUM_ARGS });
   });
   afterAll(async () => {
     await browser?.close();
@@ -159,6 +159,65 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(replay.result<Result>().runs).toMatchObject([{ traceHash: await hashOf(page) }]);
   }, 600_000);
 
+  it.each([
+    ['healthy', 'follower'],
+    ['failing', 'stopped'],
+  ])(
+    'draws a restarted leader with a %s disk as starting, then as %s',
+    async (disk, role) => {
+      const page = await open(
+        `#scenario=raft&seed=1&faults=2500.crash.b,4000.disk.b.${disk}&at=5000`,
+      );
+      await hashOf(page);
+      await page.locator('[data-node=b]').click();
+      await page.getByRole('button', { name: 'Restart', exact: true }).click();
+      await page.waitForURL(/5000.restart.b/);
+      await hashOf(page);
+      const roleOfB = () => page.locator('[data-node=b] .name span').textContent();
+      expect(await roleOfB()).toBe('starting');
+      await page.getByLabel('Simulated time').fill('6000');
+      await expect.poll(roleOfB, WITHIN).toBe(role);
+      expect(await page.locator('.node .name', { hasText: 'leader' }).count()).toBe(1);
+    },
+    600_000,
+  );
+
+  it('plays and steps by keyboard after a control was used with the mouse', async () => {
+    const page = await open('#scenario=raft&faults=&at=2000');
+    await hashOf(page);
+    const faults = () => page.locator('.faults li').count();
+    const clock = page.getByRole('combobox', { name: 'Clock' });
+    await clock.focus();
+    await clock.selectOption('ahead');
+    await page.keyboard.press('ArrowRight');
+    await expect.poll(faults, WITHIN).toBeGreaterThan(0);
+    await hashOf(page);
+    expect(await faults()).toBe(1);
+    expect(Number(await page.getByLabel('Simulated time').inputValue())).toBeGreaterThan(2_000);
+
+    await page.getByRole('button', { name: 'Crash', exact: true }).click();
+    await page.keyboard.press('Space');
+    await page.getByRole('button', { name: 'Pause' }).waitFor();
+    expect(await faults()).toBe(2);
+  }, 600_000);
+
+  it('shows the intent in a prepare of two-phase commit', async () => {
+    const page = await open('#scenario=two-phase-commit&at=0');
+    await hashOf(page);
+    const prepare = page.getByRole('button', { name: /^Read "prepare"/ }).last();
+    while (!(await prepare.isVisible())) await page.keyboard.press('ArrowRight');
+    await prepare.dispatchEvent('click');
+    expect(await page.locator('.inspector dl').textContent()).toMatch(
+      /^put\w+: an intent, 100 → \d+$/,
+    );
+  }, 600_000);
+
+  it('adds a word of its own to the list for a visitor', async () => {
+    const page = await open('#scenario=crdt&calls=2000.add.alice&at=2000');
+    await page.locator('.caption').getByText('You add "plum"').waitFor();
+    expect(await page.locator('[data-node=alice] i').allTextContents()).toContain('plum');
+  }, 600_000);
+
   it('names the node whose disk is full', async () => {
     const page = await open('#scenario=raft&faults=2000.disk.a.full&at=9000');
     await page
@@ -192,6 +251,24 @@ describe.skipIf(executablePath === undefined)('the page', () => {
       ).length;
     });
     expect([await page.locator('.badge').count(), overlaps]).toEqual([2, 0]);
+  }, 600_000);
+
+  it('keeps a card whose contents wrap inside the picture, on a phone', async () => {
+    // The card of b then has a badge for its clock.
+    const page = await open('#scenario=vector-clocks&at=7000', 360, 640);
+    await hashOf(page);
+    const picture = (await page.locator('.cluster').boundingBox())!;
+    const cards = await page
+      .locator('.node')
+      .evaluateAll((all) => all.map((card) => card.getBoundingClientRect().toJSON() as DOMRect));
+    expect(
+      cards.filter(({ height }) => height > 75),
+      'the cards that wrap',
+    ).not.toEqual([]);
+    for (const { top, bottom } of cards) {
+      expect(top).toBeGreaterThan(picture.y - 1);
+      expect(bottom).toBeLessThan(picture.y + picture.height + 1);
+    }
   }, 600_000);
 
   it('follows a link although the former scenario updates the address just then', async () => {

@@ -35,6 +35,11 @@ describe.each(SCENARIO_IDS.filter((id) => id !== 'planted-bug'))('%s', (scenario
     const texts = [...run.notes, ...run.messages].map(({ text }) => text);
     const unseen = LESSONS[scenario]!.filter((lesson) => !texts.some((text) => lesson.test(text)));
     expect(unseen).toEqual([]);
+    const contents = run.messages.flatMap(({ fields }) => fields.flat());
+    expect(
+      contents.filter((text) => /\\x|[\p{Cc}\ufffd]/u.test(text)),
+      'raw bytes',
+    ).toEqual([]);
     const replayed = await runPlan(throughLink(run.plan), { isRecorded: false });
     expect(replayed.traceHash).toBe(run.traceHash);
   });

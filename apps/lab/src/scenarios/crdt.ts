@@ -7,14 +7,41 @@ import { bytesOf, openStore, save } from '../machine.ts';
 import type { Tone } from '../recording.ts';
 import { agree, type Scenario } from '../stage.ts';
 
-const AUTHORS: Readonly<Record<string, { tone: Tone; words: readonly string[] }>> = {
-  alice: { tone: 'accent', words: ['figs', 'kiwi', 'lime', 'pear'] },
-  bob: { tone: 'good', words: ['kale', 'corn', 'peas', 'leek'] },
-  carol: { tone: 'violet', words: ['milk', 'eggs', 'tea', 'jam'] },
+interface Author {
+  readonly tone: Tone;
+  readonly words: readonly string[];
+  /** What a visitor adds in this author's name. */
+  readonly extras: readonly string[];
+}
+
+const AUTHORS: Readonly<Record<string, Author>> = {
+  alice: {
+    tone: 'accent',
+    words: ['figs', 'kiwi', 'lime', 'pear'],
+    extras: ['plum', 'date', 'nuts'],
+  },
+  bob: { tone: 'good', words: ['kale', 'corn', 'peas', 'leek'], extras: ['okra', 'yams', 'dill'] },
+  carol: {
+    tone: 'violet',
+    words: ['milk', 'eggs', 'tea', 'jam'],
+    extras: ['rice', 'salt', 'oats'],
+  },
 };
 const NAMES = Object.keys(AUTHORS);
 
 const wordsOf = (text: Text): string[] => text.toString().split(' ').filter(Boolean);
+
+function toneOf(word: string): Tone {
+  const isAuthor = ({ words, extras }: Author): boolean =>
+    [...words, ...extras].some((each) => word.startsWith(each));
+  return Object.values(AUTHORS).find(isAuthor)?.tone ?? 'bad';
+}
+
+/** No word occurs twice, which the check relies on. So once the extras run out, they are numbered. */
+function extraOf({ extras }: Author, index: number): string {
+  const round = Math.floor(index / extras.length) + 1;
+  return extras[index % extras.length] + (round > 1 ? `#${round}` : '');
+}
 
 async function openReplica(environment: NodeEnvironment) {
   const { self, boot, transport, clock } = environment;
@@ -31,12 +58,7 @@ async function openReplica(environment: NodeEnvironment) {
 export const crdt: Scenario = (stage) => {
   const replicas = stage.addNodes(NAMES, openReplica, ({ text }) => ({
     role: 'replica',
-    cells: wordsOf(text).map((word) => ({
-      text: word,
-      tone:
-        Object.values(AUTHORS).find(({ words }) => words.some((each) => word.startsWith(each)))
-          ?.tone ?? 'bad',
-    })),
+    cells: wordsOf(text).map((word) => ({ text: word, tone: toneOf(word) })),
   }));
   const random = stage.world.fork('edits');
   /** Whether each word must be in the final list. A word is absent here while an edit is unsaved. */
@@ -62,7 +84,8 @@ export const crdt: Scenario = (stage) => {
     if (isDeletion || !deleted.has(edited)) expected.set(edited, !isDeletion);
     stage.note('protocol', author, `${author} ${isDeletion ? 'deletes' : 'adds'} "${edited}"`);
   });
-  let added = 0;
+  /** How many words the visitor has added, by author. */
+  const added = new Map<string, number>();
   const stateOf = (id: string): string | undefined => replicas(id)?.text.toString();
   return {
     label(message) {
@@ -74,9 +97,9 @@ export const crdt: Scenario = (stage) => {
     },
     async call(author) {
       const { text, flush } = replicas(author)!;
-      added += 1;
-      // The number keeps it distinct from every other word, which the check relies on.
-      const word = `${AUTHORS[author]!.words[0]}${added}`;
+      const index = added.get(author) ?? 0;
+      added.set(author, index + 1);
+      const word = extraOf(AUTHORS[author]!, index);
       text.insert(0, `${word} `);
       stage.note('protocol', author, `You add "${word}" to the list of ${author}`, 'violet');
       await flush();

@@ -1,6 +1,7 @@
 /** Names Raft's messages and their fields, by the wire format in docs/format.md of `@ds/raft`. */
 import { printBytes } from '../contents.ts';
 import { routine } from '../labels.ts';
+import { textOf } from '../machine.ts';
 import type { Field, Label } from '../recording.ts';
 
 interface Kind extends Label {
@@ -121,7 +122,6 @@ function entriesOf(previousIndex: number, wire: readonly unknown[]): Field[] {
 
 /** The workload's puts end with the key `x`, the value's length, and its digits. */
 function commandOf(command: Uint8Array): string {
-  const bytes = printBytes(command);
-  const [, value] = /x\\x0\d(\d+)"$/.exec(bytes) ?? [];
-  return value === undefined ? bytes : `put x = ${value}`;
+  const [, value] = /x\p{Cc}(\d+)$/u.exec(textOf(command)) ?? [];
+  return value === undefined ? printBytes(command) : `put x = ${value}`;
 }

@@ -1,6 +1,7 @@
 /** A range moves between two shards while an application writes to it through a stale map. */
 import { sleep } from '@ds/clock';
 import type { Entry } from '@ds/kv';
+import { printBytes } from '../contents.ts';
 import { persist, textOf } from '../machine.ts';
 import type { Label } from '../recording.ts';
 import type { Scenario } from '../stage.ts';
@@ -46,6 +47,19 @@ function describe({ type, key, value }: Access): Label | undefined {
   if (type === 'delete') return { text: 'delete copies', tone: 'warn' };
   if (value?.[0] === ENVELOPE) return { text: 'copy keys', tone: 'warn' };
   return { text: `${type} ${textOf(key)}`, tone: 'accent' };
+}
+
+function printKey(key: Uint8Array): string {
+  if (isSystem(key, MAP)) return 'the map';
+  if (isSystem(key, OWNERSHIP)) return 'the ownership of a range';
+  return key[0] === 0 ? 'a system key' : textOf(key);
+}
+
+function printValue(key: Uint8Array, value: Uint8Array): string {
+  if (isSystem(key, MAP)) return `epoch ${documentOf<{ epoch: number }>(value).epoch}`;
+  if (isSystem(key, OWNERSHIP)) return documentOf<Ownership>(value).state;
+  if (key[0] === 0) return printBytes(value);
+  return value[0] === ENVELOPE ? 'a moved value' : textOf(value);
 }
 
 export const shardMove: Scenario = (stage) => {
@@ -118,7 +132,7 @@ export const shardMove: Scenario = (stage) => {
   const ownersOf = (key: string): string[] =>
     ['s1', 's2'].filter((id) => serves(shards(id)?.() ?? [], key));
   return {
-    label: kvLabels(describe),
+    label: kvLabels({ describe, printKey, printValue }),
     call: (node, name) => workload.call(node, name),
     async script({ wait, inject }) {
       await wait(5_000);

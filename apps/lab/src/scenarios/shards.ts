@@ -4,7 +4,7 @@ import { openSharded, type ShardedKv } from '@ds/shard';
 import type { NodeEnvironment } from '@ds/sim';
 import { routine } from '../labels.ts';
 import { openStore, persist, poll } from '../machine.ts';
-import type { Label } from '../recording.ts';
+import type { Field, Label } from '../recording.ts';
 
 const TIMEOUT_MS = 1_000;
 
@@ -44,32 +44,69 @@ export interface Access {
   readonly value: Uint8Array | null;
 }
 
+/** How a scenario words the accesses of its messages. */
+export interface Wording {
+  /** Undefined for a routine access. */
+  describe(access: Access): Label | undefined;
+  /** Names a key, which may be binary if it belongs to the protocol. */
+  printKey(key: Uint8Array): string;
+  printValue(key: Uint8Array, value: Uint8Array): string;
+}
+
 type Call = [id: number, request: [kind: number, ...unknown[]]];
 type Result = [id: number, response: [isOk: boolean, body: unknown] | null];
 
 /**
  * Labels the frames of `connectKv` (see docs/remote-protocol.md of `@ds/kv`) by the first access that
- * `describe` names. The others are routine, and so are their results.
+ * the scenario describes. The others are routine, and so are their results.
  */
-export function kvLabels(
-  describe: (access: Access) => Label | undefined,
-): (message: unknown, channel: string) => Label {
-  const named = new Set<string>();
+export function kvLabels(wording: Wording): (message: unknown, channel: string) => Label {
+  const { describe, printKey, printValue } = wording;
+  const sent = new Map<string, readonly Access[]>();
+  const labelOf = (accesses: readonly Access[]) => accesses.map(describe).find(Boolean);
+  const print = (key: Uint8Array, value: Uint8Array | null): string =>
+    printKey(key) + (value ? `: ${printValue(key, value)}` : '');
+
+  function fieldsOfCall(accesses: readonly Access[]): Field[] {
+    if (accesses.length === 0) return [['scan', 'a range of keys']];
+    return accesses.map(({ type, key, value }) => [type, print(key, value)]);
+  }
+
+  function fieldOfResult([first]: readonly Access[], response: Result[1]): Field {
+    const [isOk, body] = response ?? [false, ['no response']];
+    if (!isOk) return ['error', `${(body as unknown[])[0]}`];
+    if (first === undefined) return ['scanned', 'a range of keys'];
+    if (first.type !== 'get') return ['written', printKey(first.key)];
+    const entry = body as [key: Uint8Array, value: Uint8Array] | null;
+    return entry ? ['found', print(first.key, entry[1])] : ['absent', printKey(first.key)];
+  }
+
   return (message, channel) => {
-    if (!channel.endsWith('/calls')) return routine('hello');
+    if (!channel.endsWith('/calls')) {
+      return { ...routine('hello'), meaning: 'A client and a store open a session.' };
+    }
     const [tag, session, items = []] = message as [string, number, unknown[]?];
+    if (tag === 'reset') return routine('unknown session');
     const nameOf = (id: number): string => `${channel} ${session} ${id}`;
     if (tag === 'calls') {
-      const labels = (items as Call[]).flatMap(([id, request]) => {
-        const label = accessesOf(request).map(describe).find(Boolean);
-        if (label) named.add(nameOf(id));
-        return label ?? [];
+      const calls = (items as Call[]).map(([id, request]) => {
+        const accesses = accessesOf(request);
+        sent.set(nameOf(id), accesses);
+        return accesses;
       });
-      return labels[0] ?? routine('bookkeeping');
+      const label = labelOf(calls.flat()) ?? routine('bookkeeping');
+      return { ...label, fields: calls.flatMap(fieldsOfCall) };
     }
-    const result = (items as Result[]).find(([id]) => named.has(nameOf(id)));
-    if (result === undefined) return routine('reply');
-    return result[1]?.[0] ? { text: 'ok', tone: 'good' } : { text: 'rejected', tone: 'bad' };
+
+    const results = (items as Result[]).map(([id, response]) => {
+      return { accesses: sent.get(nameOf(id)) ?? [], response };
+    });
+    const fields = results.map(({ accesses, response }) => fieldOfResult(accesses, response));
+    const named = results.find(({ accesses }) => labelOf(accesses));
+    if (named === undefined) return { ...routine('reply'), fields };
+    const meaning = `The answer to "${labelOf(named.accesses)!.text}".`;
+    if (named.response?.[0]) return { text: 'ok', tone: 'good', meaning, fields };
+    return { text: 'rejected', tone: 'bad', meaning, fields };
   };
 }
 

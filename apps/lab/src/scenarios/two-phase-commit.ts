@@ -2,6 +2,7 @@
 import { decodeStored, isReservedKey, type Stored } from '@ds/kv/internal';
 import type { NodeEnvironment } from '@ds/sim';
 import { openTransactions } from '@ds/txn';
+import { printBytes } from '../contents.ts';
 import { textOf } from '../machine.ts';
 import type { Cell, Label } from '../recording.ts';
 import type { Scenario } from '../stage.ts';
@@ -28,6 +29,19 @@ function describe({ type, key, value }: Access): Label | undefined {
   if (type === 'get') return { text: `read ${textOf(key)}`, tone: 'violet' };
   const isIntent = value !== null && decodeStored(key, value).type === 'intent';
   return isIntent ? { text: 'prepare', tone: 'warn' } : { text: 'apply', tone: 'accent' };
+}
+
+function printKey(key: Uint8Array): string {
+  if (isRecord(key)) return "the transaction's record";
+  return key[0] === 0 ? 'a system key' : textOf(key);
+}
+
+function printValue(key: Uint8Array, value: Uint8Array): string {
+  if (key[0] === 0 && !isRecord(key)) return printBytes(value);
+  const stored = decodeStored(key, value);
+  if (stored.type === 'value') return textOf(stored.value);
+  if (stored.type !== 'intent') return stored.type;
+  return `an intent, ${balanceOf(stored.before)} → ${balanceOf(stored.after)}`;
 }
 
 function cellOf(account: string, stored: Stored | undefined): Cell {
@@ -75,7 +89,7 @@ export const twoPhaseCommit: Scenario = (stage) => {
   const bank = addBank(stage, openBank);
   const isPrepared = (id: string): boolean => accountOn(id)?.type === 'intent';
   return {
-    label: kvLabels(describe),
+    label: kvLabels({ describe, printKey, printValue }),
     call: bank.audit,
     async script({ wait, until, inject }) {
       await until(() => bank.transfers() === 2);

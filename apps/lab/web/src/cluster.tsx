@@ -48,8 +48,9 @@ export function Cluster(props: Props) {
   const isNarrow = width < 560;
   const [cardWidth, cardHeight] = isNarrow ? [116, 68] : [190, 84];
   const spread = Math.min(width, nodes.length === 3 ? 680 : 820) - cardWidth;
+  const sharesOf = (id: string): Point => LAYOUTS[nodes.length]![nodes.indexOf(id)]!;
   const placeOf = (id: string): Point => {
-    const [x, y] = LAYOUTS[nodes.length]![nodes.indexOf(id)]!;
+    const [x, y] = sharesOf(id);
     return [width / 2 + (x - 0.5) * spread, cardHeight / 2 + y * (height - cardHeight)];
   };
 
@@ -92,7 +93,8 @@ export function Cluster(props: Props) {
         })}
       </svg>
       {nodes.map((id) => {
-        const [x, y] = placeOf(id);
+        const [x] = placeOf(id);
+        const [, down] = sharesOf(id);
         const view: NodeView | undefined = recording?.views[id]?.findLast(
           (each) => each.atMs <= atMs,
         );
@@ -101,7 +103,9 @@ export function Cluster(props: Props) {
         const disk = conditions.disks.get(id);
         const box = {
           left: `${x}px`,
-          top: `${y}px`,
+          // A card whose contents wrap grows towards the middle, and so covers no caption or control.
+          top: `${100 * down}%`,
+          transform: `translate(-50%, ${-100 * down}%)`,
           width: `${cardWidth}px`,
           minHeight: `${cardHeight}px`,
         };

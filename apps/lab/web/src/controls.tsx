@@ -1,5 +1,5 @@
 /** The player's buttons, timeline and keyboard shortcuts. */
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Recording } from '../../src/recording.ts';
 import { type Playback, seconds } from './playback.ts';
 
@@ -20,6 +20,32 @@ function Icon({ name }: { name: keyof typeof ICONS }) {
   );
 }
 
+/**
+ * Space plays and pauses, and the left and right arrows step. A click leaves the focus on its control,
+ * so Space presses a control only for a visitor who moves the focus with the keyboard.
+ */
+function useShortcuts({ toggle, step }: Playback): void {
+  const usesPointer = useRef(false);
+  useLayoutEffect(() => {
+    const onKey = (event: KeyboardEvent): void => {
+      const target = event.target as HTMLElement;
+      if (event.key === 'Tab') usesPointer.current = false;
+      if (event.altKey || event.ctrlKey || event.metaKey || target.closest('pre')) return;
+      const isForControl =
+        !usesPointer.current && target.matches('button, select, summary, [type=checkbox]');
+      if (event.key === 'ArrowLeft') step(-1);
+      else if (event.key === 'ArrowRight') step(1);
+      else if (event.key === ' ' && !isForControl) toggle();
+      else return;
+      event.preventDefault();
+    };
+    const listening = new AbortController();
+    addEventListener('keydown', onKey, listening);
+    addEventListener('pointerdown', () => (usesPointer.current = true), listening);
+    return () => listening.abort();
+  });
+}
+
 export function Controls({
   playback,
   recording,
@@ -28,19 +54,7 @@ export function Controls({
   recording: Recording | undefined;
 }) {
   const { atMs, isPlaying, speed, setSpeed, toggle, seek, step } = playback;
-  useLayoutEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const target = event.target as Element;
-      if (event.altKey || event.ctrlKey || event.metaKey || target.closest('select, pre')) return;
-      if (event.key === 'ArrowLeft') step(-1);
-      else if (event.key === 'ArrowRight') step(1);
-      else if (event.key === ' ' && !target.closest('button, summary, [type=checkbox]')) toggle();
-      else return;
-      event.preventDefault();
-    };
-    addEventListener('keydown', onKey);
-    return () => removeEventListener('keydown', onKey);
-  });
+  useShortcuts(playback);
   const endMs = recording?.endMs ?? 1;
   const marks = recording?.notes.filter(({ kind, tone }) => kind === 'fault' || tone === 'bad');
   return (

@@ -34,8 +34,8 @@ export function Inspector({ message, close }: { message: Message; close(): void 
       </small>
       {meaning && <p>{meaning}</p>}
       <dl>
-        {fields.map(([name, value]) => (
-          <div key={name}>
+        {fields.map(([name, value], index) => (
+          <div key={index}>
             <dt>{name}</dt>
             <dd>{value}</dd>
           </div>
