@@ -1,4 +1,4 @@
-/** Supervises one server's process, and starts it again a few seconds after it was killed. */
+/** Supervises one server's process, and starts it again a few seconds after it has ended. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { FromServer, ServerSettings, ToServer, Verdict } from './server-messages.ts';
@@ -42,16 +42,15 @@ export class ServerProcess {
         }
       });
       child.once('exit', (code, signal) => {
+        const wasListening = this.port !== undefined;
         this.#child = undefined;
         this.port = undefined;
         if (this.#isClosed) return resolve();
-        if (signal === 'SIGKILL') {
-          this.#restart = setTimeout(() => void this.start().catch(onFailure), RESTART_MS);
-          return resolve();
-        }
+        this.#restart = setTimeout(() => void this.start().catch(onFailure), RESTART_MS);
+        if (signal === 'SIGKILL') return resolve();
         const error = new Error(`${settings.self} ended with ${code ?? signal}`);
-        onFailure(error);
-        reject(error);
+        if (wasListening) onFailure(error);
+        else reject(error);
       });
     });
   }

@@ -27,19 +27,14 @@ async function run(options: Options, terminal: Terminal): Promise<number> {
 }
 
 async function stay({ port }: Options, path: string, terminal: Terminal): Promise<number> {
-  let fail = (_: unknown): void => {};
-  const broken = new Promise<never>((_, reject) => {
-    fail = reject;
-  });
-  // It may reject before it is awaited.
-  broken.catch(() => {});
-  const notes = await open(path, port, fail);
+  const { say } = terminal;
+  // The servers retry by themselves. Ending the demo would delete the notes of a run without --data.
+  const notes = await open(path, port, (error) => say(`${styleText('red', '!')} ${error}`));
   try {
-    const { say } = terminal;
     say(`Notes app: ${styleText(['bold', 'cyan'], notes.url)}`);
     say('Open it in two windows, and write in both. Kill your server while you type.');
     say(styleText('dim', 'Press Ctrl-C to stop.'));
-    await Promise.race([terminal.interrupted, broken]);
+    await terminal.interrupted;
     return 0;
   } finally {
     await notes.close();

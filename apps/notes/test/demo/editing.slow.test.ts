@@ -26,12 +26,15 @@ describe.skipIf(requireChromium() === undefined)('a page', { timeout: 180_000 },
   const listedTitle = ({ page }: BrowserUser, hash: string) =>
     expect.poll(() => page.locator(`.notes a[href="${hash}"] > span`).textContent(), WITHIN);
   const hashOf = ({ page }: BrowserUser): string => new URL(page.url()).hash;
-  const paste = ({ page }: BrowserUser, html: string) =>
-    page.locator('.ProseMirror').evaluate((editor, html) => {
-      const clipboardData = new DataTransfer();
-      clipboardData.setData('text/html', html);
-      editor.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
-    }, html);
+  const paste = ({ page }: BrowserUser, data: string, type = 'text/html') =>
+    page.locator('.ProseMirror').evaluate(
+      (editor, { data, type }) => {
+        const clipboardData = new DataTransfer();
+        clipboardData.setData(type, data);
+        editor.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+      },
+      { data, type },
+    );
 
   it('undoes three words in one step', async () => {
     await ada.begin('Dinner\n');
@@ -166,6 +169,19 @@ describe.skipIf(requireChromium() === undefined)('a page', { timeout: 180_000 },
     expect(await page.locator('.notes.kept a').count()).toBe(before + 1);
   });
 
+  it.each([
+    ['text/plain', 'word', ['word!', '']],
+    ['text/plain', 'one\ntwo', ['one', 'two!']],
+    ['text/html', '<span>a <b>bold</b> word</span>', ['a bold word!', '']],
+    ['text/html', '<h1>New</h1><ul><li>item</li></ul>', ['New', '- item!']],
+  ])('begins with the title when %s %j is pasted over everything', async (type, data, lines) => {
+    await ada.begin('Old\n- text');
+    await ada.moveCursor('Control+a');
+    await paste(ada, data, type);
+    await ada.press('!');
+    await shows(ada, ...lines);
+  });
+
   // Must run last, because it discards the other tests' notes.
   it('warns after a restart without data, and shows no lost note as blank', async () => {
     await ben.begin('Only here\nsecret');
@@ -177,5 +193,10 @@ describe.skipIf(requireChromium() === undefined)('a page', { timeout: 180_000 },
     await ada.page.locator(`.notes a[href="${hash}"]`).click();
     await ada.page.getByText('This note is not on this device').waitFor();
     expect(await ada.page.locator('.side .saving').textContent()).toBe('Saved on this device');
+
+    const banners = ada.page.locator(':is(.notice, .offline):visible');
+    expect(await banners.count()).toBe(1);
+    await ada.page.locator('.notice .close').click();
+    expect(await banners.allTextContents()).toEqual(['What you write here stays on this device.']);
   });
 });

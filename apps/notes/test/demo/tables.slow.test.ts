@@ -86,6 +86,30 @@ describe.skipIf(requireChromium() === undefined)('a table', { timeout: 180_000 }
     await shows(ada, ...start, 'Nib | red | 2 | 99', '');
   });
 
+  it('keeps its cells when Backspace or Delete reaches it from outside', async () => {
+    await ada.begin('Kept\nabove\n');
+    await click(ada, 'Table');
+    await ada.page.keyboard.type('a');
+    await fill(ada, 'b', 'c');
+    const table = ['a | b | c', ' |  | ', ' |  | '];
+    await ada.moveCursor('Control+End');
+    await ada.press('Backspace', 'Backspace', 'Control+Backspace', 'Shift+Backspace');
+    await ada.page.keyboard.type('below');
+    await shows(ada, 'Kept', 'above', ...table, 'below');
+
+    // An empty line next to the table is removed.
+    await ada.moveCursor('Home');
+    await ada.press('Enter');
+    await ada.moveCursor('ArrowUp');
+    await ada.press('Backspace', 'Backspace', '>');
+    await shows(ada, 'Kept', 'above', ...table, '>below');
+
+    await ada.page.locator('.line', { hasText: 'above' }).click();
+    await ada.moveCursor('End');
+    await ada.press('Enter', 'Delete', 'Delete', 'Control+Delete', '!');
+    await shows(ada, 'Kept', 'above!', ...table, '>below');
+  });
+
   it('can be pasted, and takes new and pasted lines in a cell', async () => {
     await ada.begin('Pasted\n');
     await paste(

@@ -12,6 +12,7 @@ import { type Command, type Plugin, TextSelection } from 'prosemirror-state';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
 import { editLink, followingLinks } from './links.ts';
 import { nodes, startOf } from './note-nodes.ts';
+import { stoppingAtTables } from './tables.ts';
 import { joinTitle } from './title.ts';
 
 const line = nodes.nodes.line;
@@ -151,6 +152,7 @@ export function writing(own: Readonly<Record<string, Command>>): Plugin[] {
       ),
       Delete: joinTitle('Delete'),
     }),
+    stoppingAtTables,
     keymap(baseKeymap),
     followingLinks,
   ];

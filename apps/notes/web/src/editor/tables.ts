@@ -1,4 +1,5 @@
 /** The commands, keys and pasting for tables. `@ds/crdt` merges concurrent edits of them by itself. */
+import { baseKeymap } from 'prosemirror-commands';
 import { keymap } from 'prosemirror-keymap';
 import { Fragment, type Node, Slice } from 'prosemirror-model';
 import { type Command, Plugin, Selection } from 'prosemirror-state';
@@ -59,6 +60,36 @@ const nextCell: Command = (state, dispatch) => {
   dispatch?.(tr.setSelection(Selection.near(newRow)).scrollIntoView());
   return true;
 };
+
+/**
+ * Backspace (-1) and Delete (1) stop at a table. ProseMirror would select all its cells, and the next
+ * key would empty them. An empty line is still removed, and the cursor then moves away from the table.
+ */
+function stopAtTable(direction: -1 | 1): Command {
+  return ({ doc, selection: { $head, empty }, tr }, dispatch) => {
+    const { depth, parent, parentOffset } = $head;
+    const index = $head.index(0);
+    const isAtEdge =
+      empty && depth === 1 && parentOffset === (direction < 0 ? 0 : parent.content.size);
+    if (!isAtEdge || doc.maybeChild(index + direction)?.type !== table) return false;
+
+    if (isBlank(parent) && doc.canReplace(index, index + 1)) {
+      tr.delete($head.before(), $head.after());
+      dispatch?.(tr.setSelection(Selection.near(tr.doc.resolve($head.before()), -direction)));
+    }
+    return true;
+  };
+}
+
+/** For every key that deletes, such as Ctrl+Backspace. It must come before the base keymap. */
+export const stoppingAtTables: Plugin = keymap(
+  Object.fromEntries(
+    Object.entries(baseKeymap).flatMap(([key, command]) => {
+      if (command === baseKeymap.Backspace) return [[key, stopAtTable(-1)]];
+      return command === baseKeymap.Delete ? [[key, stopAtTable(1)]] : [];
+    }),
+  ),
+);
 
 /** Lines that are pasted into a cell become lines of that cell, and the reverse. */
 function fitPastedLines(slice: Slice, { state }: EditorView): Slice {
