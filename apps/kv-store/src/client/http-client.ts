@@ -5,7 +5,8 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, sleep, systemClock } from '@ds/clock';
+import { eitherSignal } from '@ds/internal';
 import type { SessionTag } from '@ds/raft';
 import type { Found } from '@ds/raft/coordination';
 import type { Condition } from '@ds/raft/internal';
@@ -98,6 +99,7 @@ export interface ClientCounters {
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /** A new node must catch up first, but the server responds within 30 seconds regardless. */
 const MEMBER_CHANGE_IDLE_TIMEOUT_MS = 40_000;
+const PROBE_INTERVAL_MS = 1_000;
 /** Allows for a slow destination disk. */
 const BACKUP_IDLE_TIMEOUT_MS = 60_000;
 
@@ -106,6 +108,7 @@ export class KvClient implements AsyncDisposable {
   readonly #connections: Connections;
   readonly #calls: ClientRetries;
   readonly #connectionOptions: ConnectionsOptions;
+  readonly #clock: Clock;
   #discovery: EndpointDiscovery | undefined;
 
   constructor(options: KvClientOptions) {
@@ -123,6 +126,7 @@ export class KvClient implements AsyncDisposable {
       token,
       ca,
     };
+    this.#clock = clock;
     this.#connections = new Connections(this.#connectionOptions);
     this.#calls = new ClientRetries({
       clock,
@@ -260,7 +264,7 @@ export class KvClient implements AsyncDisposable {
         : { ...common, method: 'PUT', path: `${path}?as=${as}`, headers: { 'Content-Length': 0 } };
     // Tries each node until it reaches the leader.
     const attempt = (node: string): Promise<ClientResponse | KvError> =>
-      this.#attempt(node, request);
+      this.#attemptWhileAnswering(node, request);
     const response = await this.#calls.call(attempt, { repeatable: true, signal });
     const { members, voters } = parseJson(response) as { members?: unknown; voters?: unknown };
     if (!isTexts(members) || !isTexts(voters)) {
@@ -344,6 +348,33 @@ export class KvClient implements AsyncDisposable {
     } catch (error) {
       this.#discovery?.distrust(endpoint);
       return unanswered(error);
+    }
+  }
+
+  /**
+   * For a request that may take long. A paused node accepts it too, and would hold it up for its whole
+   * timeout. So the attempt ends as soon as the node fails to answer a request for its status.
+   */
+  async #attemptWhileAnswering(
+    endpoint: string,
+    request: ClientRequest,
+  ): Promise<ClientResponse | KvError> {
+    const ended = new AbortController();
+    const signal = eitherSignal(request.signal, ended.signal);
+    const probe = async (): Promise<never> => {
+      for (;;) {
+        await sleep(this.#clock, PROBE_INTERVAL_MS, signal);
+        await this.#connections.send(endpoint, { method: 'GET', path: '/status', signal });
+      }
+    };
+    try {
+      return await Promise.race([this.#attempt(endpoint, { ...request, signal }), probe()]);
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) throw error;
+      // The request may have taken effect, even if the probe was never sent.
+      return new KvError('KV_UNCERTAIN', error.message, { cause: error });
+    } finally {
+      ended.abort();
     }
   }
 

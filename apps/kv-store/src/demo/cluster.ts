@@ -17,7 +17,7 @@ import { KvClient, KvError } from '../client/http-client.ts';
 import type { EventLog } from './event-log.ts';
 import { createMember, type Member, type MemberOptions, recordPoll, stateOf } from './member.ts';
 import { readNodeList, writeNodeList } from './node-list.ts';
-import { leaderOf } from './quorum.ts';
+import { leaderOf, quorumOf } from './quorum.ts';
 import {
   MAX_NODES,
   type MembershipChange,
@@ -25,6 +25,7 @@ import {
   type NodeState,
   type NodeStatus,
   type NodeView,
+  TOO_FEW_NODES,
 } from './state.ts';
 import type { Syncs } from './sync-count.ts';
 import { wait } from './wait.ts';
@@ -34,6 +35,8 @@ const STATUS_WITHIN_MS = 1_000;
 const START_WITHIN_MS = 20_000;
 const CATCH_UP_WITHIN_MS = 120_000;
 const CHANGE_AGAIN_MS = 1_000;
+/** How long a paused node can hold up a membership change, after the client has probed it. */
+const SILENT_AFTER_MS = 2_000;
 /** The states in which a node is polled. */
 const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off']);
 /** How a process ends after `kill -9`, and after a plain `kill`. */
@@ -128,7 +131,9 @@ export class Cluster {
       return createMember(address, others, !isNew, this.#memberOptions());
     });
     writeNodeList(directory, { ids, next, records });
-    await Promise.all(this.#members.map((member) => this.#startProcess(member)));
+    // The page offers Restart only once the cluster has started.
+    const canRestart = false;
+    await Promise.all(this.#members.map((member) => this.#startProcess(member, canRestart)));
     this.#polls = this.#poll();
     await this.waitUntil(
       () => this.leader() !== undefined,
@@ -358,7 +363,10 @@ export class Cluster {
 
   /** Retries until the change succeeds, which is safe because it is idempotent. */
   async #changeMember(id: string, as: 'voter' | 'removed', signal: AbortSignal): Promise<void> {
-    await using client = new KvClient({ endpoints: this.urls() });
+    await using client = new KvClient({
+      endpoints: this.urls(),
+      attemptTimeoutMs: SILENT_AFTER_MS,
+    });
     for (;;) {
       try {
         await client.changeMember(id, as, { signal });
@@ -367,7 +375,8 @@ export class Cluster {
         signal.throwIfAborted();
         if (!(error instanceof KvError)) throw error;
         // The server's advice may be another change, which the demo refuses while this one is pending.
-        const problem = this.isDisturbed ? 'too few nodes are up' : error.message;
+        const isBlocked = error.code === 'KV_UNSAFE_CHANGE' || !quorumOf(this.views()).hasMajority;
+        const problem = isBlocked && this.isDisturbed ? TOO_FEW_NODES : error.message;
         const change = this.#change;
         if (change?.view.problem !== problem) {
           this.#events.add('trouble', `the membership change will be retried: ${problem}`, id);
@@ -378,7 +387,8 @@ export class Cluster {
     }
   }
 
-  async #startProcess(member: Member): Promise<void> {
+  /** @param canRestart whether the user can restart a node that hangs. If not, that fails the run. */
+  async #startProcess(member: Member, canRestart = this.#options.isAttended): Promise<void> {
     const { id, process: server } = member;
     this.#closing.signal.throwIfAborted();
     member.state = 'starting';
@@ -403,8 +413,11 @@ export class Cluster {
       }
       if (performance.now() > deadline) {
         await server.kill();
-        const text = `Node ${id} did not respond within ${START_WITHIN_MS / 1_000} s of starting.`;
-        throw new DemoError(text, { output: server.lastLines });
+        member.state = 'killed';
+        const text = `${id} did not respond within ${START_WITHIN_MS / 1_000} s of starting`;
+        if (!canRestart) throw new DemoError(`Node ${text}.`, { output: server.lastLines });
+        this.#events.add('kill', `${text}, and was killed`, id);
+        return;
       }
       await wait(50, this.#closing.signal);
     }

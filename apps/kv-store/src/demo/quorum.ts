@@ -9,6 +9,8 @@ export interface Quorum {
   readonly voters: readonly NodeView[];
   /** The voters that are down, silent, starting or cut off. */
   readonly missing: readonly NodeView[];
+  /** How many more voters must be up for a majority. */
+  readonly lacking: number;
   readonly hasMajority: boolean;
 }
 
@@ -24,14 +26,16 @@ export function quorumOf(nodes: readonly NodeView[]): Quorum {
   // A node uses the latest configuration in its log, and the next leader has the best log.
   const informed = leaderOf(nodes) ?? mostAdvanced(up) ?? mostAdvanced(nodes);
   const { voters: incoming = [], outgoing = [] } = informed?.status ?? {};
-  const isMajorityUp = (ids: readonly string[]): boolean =>
-    up.filter(({ id }) => ids.includes(id)).length > ids.length / 2;
+  const lackingIn = (ids: readonly string[]): number =>
+    Math.floor(ids.length / 2) + 1 - up.filter(({ id }) => ids.includes(id)).length;
+  // A joint configuration needs a majority of each of its two sets (Raft paper, section 6).
+  const lacking = Math.max(0, lackingIn(incoming), outgoing.length > 0 ? lackingIn(outgoing) : 0);
   const voters = nodes.filter(({ id }) => incoming.includes(id) || outgoing.includes(id));
   return {
     voters,
     missing: voters.filter((node) => !up.includes(node)),
-    // A joint configuration needs a majority of each of its two sets (Raft paper, section 6).
-    hasMajority: isMajorityUp(incoming) && (outgoing.length === 0 || isMajorityUp(outgoing)),
+    lacking,
+    hasMajority: lacking === 0,
   };
 }
 

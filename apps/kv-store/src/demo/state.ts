@@ -20,6 +20,9 @@ export interface MembershipChange {
   readonly problem?: string;
 }
 
+/** The `problem` of a change that waits for the user to bring a node back. */
+export const TOO_FEW_NODES = 'too few nodes are up';
+
 /** As many as fit on the page. */
 export const MAX_NODES = 5;
 /** The smallest cluster that tolerates one failure. */

@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
+import { type BuiltDemo, CHROMIUM_ARGS, type RunningDemo, requireChromium } from '@ds/demo/built';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { DemoEvent, NodeView } from '../../src/demo/state.ts';
 import { buildDemo, run, untilState } from './built-demo.ts';
 import { expectTruthfulPage } from './random-presses.ts';
 
@@ -20,8 +21,7 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
 
   beforeAll(async () => {
     built = await buildDemo();
-    const args = ['--no-sandbox', '--disable-background-networking'];
-    browser = await chromium.launch({ executablePath: executablePath!, args });
+    browser = await chromium.launch({ executablePath: executablePath!, args: CHROMIUM_ARGS });
     page = await browser.newPage();
     page.setDefaultTimeout(WITHIN.timeout);
     demo = run(built, ['--records', '2000', '--data', data]);
@@ -49,6 +49,19 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
     return nodes.filter(({ state, status }) => state === 'running' && status?.role === role);
   }
 
+  it('offers to restart a node that is paused while it starts, during the import', async () => {
+    const isStarting = ({ state, pid }: NodeView) => state === 'starting' && pid !== undefined;
+    const { nodes } = await untilState(
+      demo,
+      ({ phase, nodes }) => phase === 'importing' && nodes.some(isStarting),
+    );
+    const { id, pid } = nodes.find(isStarting)!;
+    process.kill(pid!, 'SIGSTOP');
+    await untilState(demo, ({ nodes }) => nodes.some(({ state }) => state === 'killed'));
+    await shows('.import', `The import waits, because ${id} is down`);
+    await press(`Restart ${id}`);
+  });
+
   it('offers to restart a node that is killed during the import, and loses nothing', async () => {
     // After the demo's first kill, it restarts only that node by itself.
     const state = await untilState(demo, (state) => state.import.marks.length > 0);
@@ -75,6 +88,16 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
     for (const { pid } of followers) process.kill(pid!, 'SIGCONT');
   });
 
+  it('says how many nodes a majority lacks', async () => {
+    await shows('h1', 'All three nodes are healthy');
+    const ids = (await untilState(demo, () => true)).nodes.map(({ id }) => id);
+    for (const id of ids) await press(`Kill ${id}`);
+    await shows('.headline', 'Bring two back');
+    await press(`Restart ${ids[0]}`);
+    await shows('.headline', 'Bring one back');
+    for (const id of ids.slice(1)) await press(`Restart ${id}`);
+  });
+
   it('gives advice that can be followed, if a removal would leave no majority', async () => {
     for (const count of ['three', 'four']) {
       await shows('h1', `All ${count} nodes are healthy`);
@@ -91,6 +114,27 @@ describe.skipIf(executablePath === undefined)('the dashboard', { timeout: 300_00
     await shows('.headline', `: press Restart on ${first}`);
     await press(`Restart ${first}`);
     await shows('.events', `${live} was removed`);
+    await press(`Restart ${second}`);
+  });
+
+  it('removes and adds a node at the first attempt while the first of four is paused', async () => {
+    await shows('h1', 'All four nodes are healthy');
+    const { nodes, events: earlier } = await untilState(demo, () => true);
+    const [paused, removed] = nodes as [NodeView, NodeView];
+    process.kill(paused.pid!, 'SIGSTOP');
+    onTestFinished(() => void process.kill(paused.pid!, 'SIGCONT'));
+    await shows('h1', `${paused.id} is silent, and writes continue`);
+
+    for (const [button, outcome] of [
+      [`Remove ${removed.id}`, 'left'],
+      ['Add node', 'joined'],
+    ] as const) {
+      await press(button);
+      const isEnd = ({ sequence, kind, text }: DemoEvent) =>
+        sequence > earlier.at(-1)!.sequence && (kind === outcome || text.includes('be retried'));
+      const { events } = await untilState(demo, ({ events }) => events.some(isEnd));
+      expect(events.find(isEnd)).toMatchObject({ kind: outcome });
+    }
   });
 
   it('says in its own words that a command did not arrive', async () => {

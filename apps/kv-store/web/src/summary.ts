@@ -1,6 +1,6 @@
 /** Says in words whether the cluster takes writes, and what it is waiting for. */
 import { leaderOf, quorumOf } from '../../src/demo/quorum.ts';
-import type { DemoState, NodeView } from '../../src/demo/state.ts';
+import { type DemoState, type NodeView, TOO_FEW_NODES } from '../../src/demo/state.ts';
 
 export interface Summary {
   readonly title: string;
@@ -8,21 +8,31 @@ export interface Summary {
   readonly tone: '' | 'good' | 'warn' | 'bad';
 }
 
-const NUMBERS: Readonly<Record<number, string>> = { 3: 'three', 4: 'four', 5: 'five' };
+const NUMBERS: Readonly<Record<number, string>> = {
+  1: 'one',
+  2: 'two',
+  3: 'three',
+  4: 'four',
+  5: 'five',
+};
 
 export function summarize({ nodes, phase, load }: DemoState): Summary {
   if (phase === 'starting') {
     return { title: 'The nodes are starting', detail: 'Three processes, one cluster.', tone: '' };
   }
-  const { voters, missing, hasMajority } = quorumOf(nodes);
+  const { voters, missing, lacking, hasMajority } = quorumOf(nodes);
   const changing = nodes.find(({ change }) => change !== undefined);
-  const remedies = missing.flatMap((node) => remedyFor(node) ?? []).join(', or ');
+  const remedies = missing.flatMap((node) => remedyFor(node) ?? []);
   if (!hasMajority) {
     const also = changing ? `, and so does ${changeOf(changing)}` : '';
     const rule = `A write needs a majority of the ${voters.length} voters${also}.`;
+    // The other missing nodes are starting.
+    const needed = lacking - (missing.length - remedies.length);
+    const choice = remedies.join(needed < remedies.length ? ', or ' : ', and ');
+    const advice = needed > 0 ? ` Bring ${NUMBERS[needed]} back: ${choice}.` : '';
     return {
       title: 'No majority: writes wait',
-      detail: `${missing.map(conditionOf).join(', ')}. ${rule} Bring one back${remedies && `: ${remedies}`}.`,
+      detail: `${missing.map(conditionOf).join(', ')}. ${rule}${advice}`,
       tone: 'bad',
     };
   }
@@ -37,7 +47,7 @@ export function summarize({ nodes, phase, load }: DemoState): Summary {
   }
 
   const term = `${leader.id} is the leader in term ${leader.status?.term}.`;
-  const progress = changing ? ` ${progressOf(changing, remedies)}` : '';
+  const progress = changing ? ` ${progressOf(changing, remedies.join(', or '))}` : '';
   const isWriting = load !== 'off' || phase === 'importing';
   const writes = isWriting ? 'writes continue' : 'writes are still possible';
   if (missing.length > 0) {
@@ -90,7 +100,9 @@ function progressOf(node: NodeView, remedies: string): string {
     return `${id} cannot join until it is back: ${remedy}, or remove it.`;
   }
   if (change?.problem !== undefined) {
-    if (remedies !== '') return `Too few nodes are up for ${changeOf(node)}: ${remedies}.`;
+    if (change.problem === TOO_FEW_NODES && remedies !== '') {
+      return `Too few nodes are up for ${changeOf(node)}: ${remedies}.`;
+    }
     return `The demo keeps retrying ${changeOf(node)}: ${change.problem}.`;
   }
   if (change?.kind === 'joining') return `${id} catches up first, then becomes a voter.`;
