@@ -14,8 +14,9 @@ const TELL_EVERY_MS = 250;
 const FOREVER_SECONDS = 1_000_000;
 
 const roles = JSON.parse(process.argv[2]!) as readonly CallerRole[];
-const nothing = (): Map<string, number[]> => new Map(roles.map(({ name }) => [name, []]));
-let servedMs = nothing();
+const nothing = (): Map<string, { answered: number; servedMs: number[] }> =>
+  new Map(roles.map(({ name }) => [name, { answered: 0, servedMs: [] }]));
+let tallies = nothing();
 let toldAtMs = performance.now();
 
 roles.forEach(({ name, key, urls, perSecond, paths }, place) => {
@@ -30,7 +31,9 @@ roles.forEach(({ name, key, urls, perSecond, paths }, place) => {
       requests: paths.map((_, index) => ({ path: paths[(index + part) % paths.length]! })),
     };
     autocannon(options, () => {}).on('response', (_, status, __, elapsedMs) => {
-      if (status === 200) servedMs.get(name)!.push(elapsedMs);
+      const tally = tallies.get(name)!;
+      tally.answered += 1;
+      if (status === 200) tally.servedMs.push(elapsedMs);
     });
   };
   for (let part = 0; part < PARTS; part += 1) {
@@ -41,10 +44,10 @@ roles.forEach(({ name, key, urls, perSecond, paths }, place) => {
 setInterval(() => {
   const elapsedMs = performance.now() - toldAtMs;
   const reports = roles.map(({ name }): [string, CallerReport] => {
-    return [name, { elapsedMs, servedMs: servedMs.get(name)! }];
+    return [name, { elapsedMs, ...tallies.get(name)! }];
   });
   process.send!(Object.fromEntries(reports));
-  servedMs = nothing();
+  tallies = nothing();
   toldAtMs += elapsedMs;
 }, TELL_EVERY_MS);
 process.once('disconnect', () => process.exit());

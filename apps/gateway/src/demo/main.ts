@@ -11,7 +11,7 @@ import { type DemoOptions, type PageServer, runDemo, type Terminal } from '@ds/d
 import { openPage } from './page.ts';
 import { DemoProcesses } from './processes.ts';
 import { Sampler } from './sampler.ts';
-import { type Result, runScenario } from './scenario.ts';
+import { type Result, runScenario, verdictOf } from './scenario.ts';
 
 const HELP = `Runs a small shop behind two gateways, with good and abusive callers.
 
@@ -65,9 +65,7 @@ function told(result: Result): string[] {
     ...callers,
     `  p99 latency of good callers: ${alone} ms alone, ${abuse} ms under abuse.`,
     '',
-    result.isFair
-      ? styleText('green', 'Every caller got the throughput of its plan.')
-      : styleText('red', 'A caller did not get the throughput of its plan.'),
+    styleText(result.isFair ? 'green' : 'red', verdictOf(result.callers)),
   ];
 }
 

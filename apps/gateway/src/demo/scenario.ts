@@ -9,6 +9,8 @@ import { PLANS, TENANTS } from './tenants.ts';
 
 export interface CallerResult {
   readonly name: string;
+  /** It is below the caller's demand if the machine is too busy to generate the load. */
+  readonly sentPerSecond: number;
   readonly servedPerSecond: number;
   /**
    * The request rate, capped at the limit. Undefined for a low-priority caller, which gets spare
@@ -56,7 +58,8 @@ export async function runScenario(
   const callers = Object.entries(TENANTS).map(([name, { plan, perSecond }]): CallerResult => {
     const { limit, priority } = PLANS[plan]!;
     const duePerSecond = priority === 'low' ? undefined : Math.min(perSecond, limit);
-    return { name, servedPerSecond: together.servedPerSecond(name), duePerSecond };
+    const sentPerSecond = together.sentPerSecond(name);
+    return { name, sentPerSecond, servedPerSecond: together.servedPerSecond(name), duePerSecond };
   });
   return {
     callers,
@@ -73,6 +76,22 @@ async function measure(demo: DemoProcesses, play: () => Promise<void>): Promise<
   await play();
   stop();
   return measurement;
+}
+
+/** Blames a plan only for a caller that has sent its load, or was served too much. */
+export function verdictOf(callers: readonly CallerResult[]): string {
+  const unfair = callers.filter((caller) => !isFair(caller));
+  if (unfair.length === 0) return 'Every caller got the throughput of its plan.';
+
+  const demandOf = (name: string): number => TENANTS[name]!.perSecond;
+  const hasSentTooFew = ({ name, sentPerSecond, servedPerSecond, duePerSecond }: CallerResult) =>
+    servedPerSecond < duePerSecond! && sentPerSecond < (1 - TOLERANCE) * demandOf(name);
+  if (!unfair.every(hasSentTooFew)) return 'A caller did not get the throughput of its plan.';
+
+  const loads = unfair.map(
+    ({ name, sentPerSecond }) => `${name} sent ${sentPerSecond.toFixed(1)} of ${demandOf(name)}`,
+  );
+  return `The demo's own load fell short (${loads.join(', ')} requests/s), so this run cannot judge the plans. Run it again on an idle machine.`;
 }
 
 function isFair({ servedPerSecond, duePerSecond }: CallerResult): boolean {

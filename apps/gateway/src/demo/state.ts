@@ -14,6 +14,8 @@ export interface CallerRole {
 /** A caller's measurements since its last report. */
 export interface CallerReport {
   readonly elapsedMs: number;
+  /** The requests that were answered, with any status. A connection sends one only after another. */
+  readonly answered: number;
   /** The latency of each successful request. */
   readonly servedMs: readonly number[];
 }
