@@ -80,6 +80,8 @@ it.skipIf(!executablePath)(
       expect.stringContaining('You abandoned 1'),
     ]);
     expect(demo.output).not.toContain('Warning');
+    await page.getByText('The shop is closed').waitFor();
+    expect(await page.locator('main').innerText()).not.toMatch(/running|in progress/);
   },
   600_000,
 );

@@ -144,7 +144,9 @@ function showShelves({ shelves }: ViewModel): void {
 for (;;) {
   try {
     show((await (await fetch('picture')).json()) as ViewModel);
+    document.body.classList.remove('closed');
   } catch {
+    document.body.classList.add('closed');
     at('title').textContent = 'The shop is closed. Run the demo again to reopen it.';
   }
   await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
