@@ -9,13 +9,16 @@
  *  4. Every index equals a scan.
  *  5. A member on a foreign disk does not serve, and a removed one does not rejoin.
  *  6. A reader with a saved position misses no record of the journal, and keeps no lost one.
+ *  7. A daily limit is not renewed, not even by a rolling restart.
  */
 import { drawOne, seededRandom } from '@ds/sim';
 import type { StoreDefinition } from '../../src/index.ts';
+import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import type { DailyLimit } from './daily-limit.ts';
 import type { Readers } from './readers.ts';
 import { NAMES, Site } from './site.ts';
-import { loseMajority, restore, STEPS, type Step } from './steps.ts';
+import { loseMajority, restartAll, restore, STEPS, type Step } from './steps.ts';
 import { Workload } from './workload.ts';
 
 export const DEFINITIONS: readonly StoreDefinition[] = [
@@ -34,8 +37,10 @@ export const DEFINITIONS: readonly StoreDefinition[] = [
 const STEPS_PER_RUN = 2;
 const DISASTER_SHARE = 0.15;
 const RESTORE_EVERY = 5;
+const DEPLOY_EVERY = 3;
 
 export type OperationsRun = Site['counts'] &
+  DailyLimit['counts'] &
   Readers['counts'] & {
     readonly acknowledged: number;
     readonly transfers: number;
@@ -52,20 +57,27 @@ export async function runOperations(seed: number, steps?: readonly Step[]): Prom
   if (random() < DISASTER_SHARE) drawn[STEPS_PER_RUN - 1] = loseMajority;
   // By the remainder, so that a few consecutive seeds include one.
   if (seed % RESTORE_EVERY === 0) drawn.push(restore);
+  if (seed % DEPLOY_EVERY === 0) drawn.push(restartAll);
 
-  await using cluster = new SimulatedCluster({ members: [...members], world: { seed } });
+  await using cluster = new SimulatedCluster({
+    members: [...members],
+    world: { seed },
+    options: () => ({ sharedStateModule }),
+  });
   const client = await cluster.connect('x', members);
   const store = await cluster.run(client.store('s', definition, { encoding: 'json' }));
   const workload = new Workload(cluster.world, random, store);
   await cluster.run(workload.fill());
   const site = new Site(cluster, random, workload, members);
   try {
+    await site.dailyLimit.advance(site.operator.id);
     for (const step of steps ?? drawn) {
       workload.start();
       site.moveOperator();
       await step(site, await site.info());
       await site.awaitHealth();
       await site.readers.advance(site.operator.id);
+      await site.dailyLimit.advance(site.operator.id);
     }
     await cluster.run(workload.stop());
     // A multi-leader replica learns of the last write a moment later.
@@ -81,6 +93,7 @@ export async function runOperations(seed: number, steps?: readonly Step[]): Prom
   return {
     ...site.counts,
     ...site.readers.counts,
+    ...site.dailyLimit.counts,
     acknowledged: acknowledged.length,
     transfers,
     crashes,

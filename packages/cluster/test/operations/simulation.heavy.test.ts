@@ -19,6 +19,7 @@ function checkCoverage(runs: readonly OperationsRun[]): void {
     'transfers',
     'crashes',
     'lostHistories',
+    'keptLimits',
   ] as const) {
     expect(
       runs.reduce((sum, run) => sum + run[field], 0),

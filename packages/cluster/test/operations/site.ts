@@ -5,6 +5,7 @@ import { wireError } from '../../src/operator/admin/admin-protocol.ts';
 import type { Operations } from '../../src/operator/admin/cluster-operations.ts';
 import { type Given, Operator } from '../stores/operator.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { DailyLimit } from './daily-limit.ts';
 import { Readers } from './readers.ts';
 import type { Workload } from './workload.ts';
 
@@ -28,6 +29,7 @@ export class Site {
   readonly random: Random;
   readonly workload: Workload;
   readonly readers: Readers;
+  readonly dailyLimit: DailyLimit;
   readonly counts = { commands: 0, refusals: 0, stalls: 0, interrupts: 0, backups: 0 };
   /** What has happened, for the message of a failure. */
   readonly history: string[] = [];
@@ -41,6 +43,7 @@ export class Site {
     this.random = random;
     this.workload = workload;
     this.readers = new Readers(cluster, seededRandom(cluster.world.seed, 'readers'));
+    this.dailyLimit = new DailyLimit(cluster);
     this.members = members;
     this.operator = new Operator(cluster, members[0]!, STALL_TIMEOUT_MS);
   }

@@ -193,6 +193,21 @@ const fillDisk: Step = async (site, { definition }) => {
   disk.configure({ capacityBytes: 2 ** 30 });
 };
 
+/** A deploy: each member closes, and starts again as soon as the one before it is ready. */
+export const restartAll: Step = async (site) => {
+  const { cluster, world, random } = site;
+  for (const id of site.members) {
+    site.note(`${id} restarts`);
+    const member = await cluster.member(id);
+    await cluster.run(member.close());
+    await world.stop(id);
+    await world.runFor(drawOne(random, [0, 1_500]));
+    world.restart(id, cluster.opener({ members: site.members }));
+    await cluster.run((await cluster.member(id)).get('any'));
+    if (random() < 0.5) await site.dailyLimit.advance(id);
+  }
+};
+
 /** All members but one are lost, and the operator follows the disaster guide. */
 export const loseMajority: Step = async (site) => {
   const { cluster, world, random } = site;
@@ -209,6 +224,7 @@ export const loseMajority: Step = async (site) => {
     await site.readers.advance(lost[0]!);
   }
   site.note(`only ${self} survives`);
+  site.dailyLimit.excuseLoss();
   for (const id of lost) world.crash(id, { disk: 'lost' });
   world.heal();
   site.members = [self];
@@ -256,6 +272,7 @@ export const restore: Step = async (site) => {
     await readers.advance(site.operator.id);
     const self = drawOne(random, members);
     site.note(`all are lost, and ${self} restores a backup`);
+    site.dailyLimit.excuseLoss();
     for (const id of members) world.crash(id, { disk: 'lost' });
     const open = cluster.opener({ members, bootstrap: false });
     for (const id of site.membersBut(self)) world.restart(id, open);
