@@ -8,8 +8,9 @@
  *     [4, id, why]               rejected without being executed
  *     [5, id]                    executed, but the response was dropped (slow consumer)
  *     [1, 'trace', [id, context]]   the trace context of the request that follows
+ *     [1, 'part', [id, body]]       a partial response, only to a request whose id ends in `+`
  *
- * The last has the form of a response, because released peers ignore a response with an unknown id,
+ * The last two have the form of a response, because released peers ignore a response with an unknown id,
  * but reject unknown frame types and further elements.
  */
 import type { TraceContext } from '@ds/internal';
@@ -25,6 +26,10 @@ export const DROPPED = 5;
 
 /** The id of a context frame. A request's id always contains a dot. */
 export const CONTEXT_ID = 'trace';
+/** The id of a partial response. */
+export const PART_ID = 'part';
+/** Ends the id of a request whose caller accepts partial responses. */
+export const ACCEPTS_PARTS = '+';
 
 export const MAX_ID_LENGTH = 32;
 const MAX_ERROR_TEXT = 1_000;

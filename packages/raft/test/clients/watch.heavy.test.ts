@@ -1,7 +1,8 @@
+import { channel } from 'node:diagnostics_channel';
 import { ManualClock } from '@ds/clock/memory';
 import { orAborted } from '@ds/internal';
-import { describe, expect, it } from 'vitest';
-import { createWatch, digestOf } from '../../src/clients/watch.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createWatch, digestOf, type WatchedAnswer } from '../../src/clients/watch.ts';
 import { CODECS } from '../../src/member/codec.ts';
 import { HeldRequests } from '../../src/member/queries/held-requests.ts';
 import { WatchedQueries } from '../../src/member/queries/watched-queries.ts';
@@ -248,3 +249,107 @@ it.each(['crash', 'pause'] as const)(
     expect(seen).toEqual([0, 1]);
   },
 );
+
+describe('pushed answers', () => {
+  const { encode } = CODECS.json;
+
+  /** Each query answers `state.value`, and each held request waits until the test ends it. */
+  function pushing() {
+    const clock = new ManualClock();
+    const state = { value: 0 };
+    const holds: { push(index: number): void; end(index?: number): void; signal: AbortSignal }[] =
+      [];
+    const answerAt = (index: number) => ({ index, answer: encode('', index) });
+    const watch = createWatch({
+      ...CODECS.json,
+      clock,
+      closed: new AbortController().signal,
+      query: async () => encode('', state.value),
+      hold(_query, _known, signal, onPush) {
+        const { promise, resolve } = Promise.withResolvers<WatchedAnswer | undefined>();
+        holds.push({
+          push: (index) => onPush(answerAt(index)),
+          end: (index) => resolve(index === undefined ? undefined : answerAt(index)),
+          signal: signal!,
+        });
+        return orAborted(promise, signal);
+      },
+    });
+    const after = (action: () => unknown) => {
+      action();
+      return clock.run(300);
+    };
+    return { state, holds, watch, after };
+  }
+
+  it('need no new request, and never go back in time when they are reordered or repeated', async () => {
+    const { holds, watch, after } = pushing();
+    const { seen } = collect(watch('x'));
+    await after(() => {});
+    for (const index of [1, 3, 2, 3, 4]) await after(() => holds[0]!.push(index));
+    expect([seen, holds.length]).toEqual([[0, 1, 3, 4], 1]);
+  });
+
+  it('are not followed by the older response to a duplicate of their request', async () => {
+    const { state, holds, watch, after } = pushing();
+    const { seen } = collect(watch('x'));
+    await after(() => {});
+    await after(() => holds[0]!.push(5));
+    state.value = 6;
+    await after(() => holds[0]!.end(4));
+    expect(seen).toEqual([0, 5, 6]);
+  });
+
+  it('are ignored once their request has been given up', async () => {
+    const { state, holds, watch, after } = pushing();
+    const { seen } = collect(watch('x'));
+    await after(() => {});
+    state.value = 6;
+    await after(() => holds[0]!.end());
+    await after(() => holds[0]!.push(5));
+    expect(seen).toEqual([0, 6]);
+  });
+
+  it('are skipped by a caller that was busy until after the end of their request', async () => {
+    const { state, holds, watch, after } = pushing();
+    const answers = watch('x')[Symbol.asyncIterator]();
+    await answers.next();
+    await after(() => answers.next());
+    for (const index of [1, 2]) await after(() => holds[0]!.push(index));
+    await after(() => holds[0]!.end());
+    expect(holds).toHaveLength(1);
+
+    state.value = 9;
+    expect((await answers.next()).value).toBe(9);
+  });
+
+  it('end when the last watch leaves its loop', async () => {
+    const { holds, watch, after } = pushing();
+    const answers = watch('x')[Symbol.asyncIterator]();
+    await answers.next();
+    await after(() => answers.next());
+    await after(() => holds[0]!.push(1));
+    expect(holds[0]!.signal.aborted).toBe(false);
+    await answers.return!();
+    expect(holds[0]!.signal.aborted).toBe(true);
+  });
+
+  it("cost a client one request for 33 changes, which bounds a slow client's backlog", async () => {
+    const { world, members, connect, settle, until } = await groupWorld();
+    let requests = 0;
+    const { seen } = collect((await connect('web')).watch('x'));
+    await world.runFor(1_000);
+
+    const count = (operation: unknown): void => {
+      if (Object(operation).facts.self === 'web') requests += 1;
+    };
+    const requested = channel('ds:transport:request');
+    requested.subscribe(count);
+    onTestFinished(() => void requested.unsubscribe(count));
+    for (let x = 1; x <= 70; x += 1) {
+      await settle(members.a!.propose({ x }));
+      await until(() => seen.at(-1) === x, 100);
+    }
+    expect(requests).toBe(2);
+  });
+});

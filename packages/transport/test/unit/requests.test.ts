@@ -1,6 +1,11 @@
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
-import { type RequestHandler, Requests, type TransportError } from '../../src/index.ts';
+import {
+  type RequestContext,
+  type RequestHandler,
+  Requests,
+  type TransportError,
+} from '../../src/index.ts';
 import { MemoryNetwork } from '../../src/memory.ts';
 import type { Transport } from '../../src/transport.ts';
 
@@ -14,6 +19,36 @@ describe('requests', () => {
     await expect(answer).resolves.toBe('a asked why');
     expect([scene.a.status().pending, scene.b.status().serving]).toEqual([0, 0]);
     expect(scene.clock.pendingTimers).toBe(0);
+  });
+
+  it('get partial responses only if they ask for them, and only until they settle', async () => {
+    const scene = new Scene();
+    const contexts: RequestContext[] = [];
+    scene.b.serve((_from, _request, context) => {
+      contexts.push(context);
+      for (const part of ['one', 'two']) context.sendPart?.(part);
+      return 'end';
+    });
+    const parts: string[] = [];
+    const answers = Promise.all([
+      scene.a.request('b', 'x', { timeoutMs: 100, onPart: (part) => parts.push(part) }),
+      scene.a.request('b', 'y', { timeoutMs: 100 }),
+    ]);
+    await scene.settled();
+    contexts[0]!.sendPart!('late');
+    await scene.settled();
+    expect([await answers, parts]).toEqual([
+      ['end', 'end'],
+      ['one', 'two'],
+    ]);
+    expect(contexts[1]!.sendPart).toBeUndefined();
+  });
+
+  it('fail if a partial response is malformed', async () => {
+    const scene = new Scene();
+    scene.b.serve((_from, _request, { sendPart }) => new Promise(() => sendPart!(7)));
+    const answer = scene.a.request('b', 'x', { timeoutMs: 100, onPart() {} });
+    expect(await scene.failure(answer)).toMatchObject({ code: 'REQUEST_FAILED' });
   });
 
   it('time out and abort the handler', async () => {
