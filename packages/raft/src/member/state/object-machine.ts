@@ -127,8 +127,8 @@ async function readFile(fileSystem: FileSystem, directory: string): Promise<Read
 
 async function readRecords(chunks: Chunks): Promise<Reader> {
   const records = new MemoryStore();
-  for await (const { key, value } of readSnapshot(chunks)) {
-    await records.write([{ type: 'put', key, value }]);
+  for await (const batch of readSnapshot(chunks)) {
+    await records.write(batch.map(({ key, value }) => ({ type: 'put', key, value })));
   }
   return records;
 }
