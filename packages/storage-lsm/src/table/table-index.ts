@@ -6,14 +6,16 @@
  */
 import type { File } from '@ds/storage';
 import { ByteReader, FILE_HEADER_BYTES } from '@ds/storage/internal';
+import type { Kernel } from '../kernel/kernel.ts';
 import { SortedKeys } from './sorted-keys.ts';
 import { type readFooter, readPart, TRAILER_BYTES } from './table-format.ts';
 
 export function readIndex(
   file: File,
   footer: ReturnType<typeof readFooter>,
+  kernel: Kernel,
 ): { separators: SortedKeys; offsets: number[]; maxBlockBytes: number } {
-  const index = readPart(file, footer.index);
+  const index = readPart(file, footer.index, kernel);
   const reader = new ByteReader(index, file.path, footer.index.offset);
   const indexBytes = index.length;
   // An entry has at least two bytes.
