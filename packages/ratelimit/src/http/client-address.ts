@@ -51,6 +51,9 @@ export function clientAddress(request: IncomingRequest, trustedProxies = 0): str
  */
 export function addressKey(address: string): string {
   argument('addressKey: the address', address, text);
+  if (SOCKET_IPV4.test(address))
+    return address[0] === ':' ? address.slice('::ffff:'.length) : address;
+
   // Strips the brackets, port and zone of an IPv6 address, as in `[fe80::1%eth0]:443`.
   const plain = address.replace(/^\[|\](:\d+)?$|%.*$/g, '').toLowerCase();
   const withPort = /^(\d+\.\d+\.\d+\.\d+):\d+$/.exec(plain);
@@ -64,6 +67,9 @@ export function addressKey(address: string): string {
   const halves = groups.slice(6).map((group) => Number.parseInt(group, 16));
   return halves.flatMap((half) => [half >> 8, half & 255]).join('.');
 }
+
+/** An IPv4 client as a socket reports it, on a listener for IPv4 or for both families. It needs no parsing. */
+const SOCKET_IPV4 = /^(?:::ffff:)?(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 
 /**
  * The /96 prefixes that precede an IPv4 address: IPv4-mapped (RFC 4291), IPv4-translated (RFC 2765),
