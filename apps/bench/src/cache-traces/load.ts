@@ -42,16 +42,16 @@ export interface Store {
   set(key: string, value: true): unknown;
 }
 
+type CountMisses = (maxEntries: number, requests: Int32Array) => number;
+
 /** Replays the traces, and prints the report. */
-export function run(
-  about: Omit<RoundReport, 'figures'>,
-  create: (maxEntries: number) => Store,
-): void {
+export function run(about: Omit<RoundReport, 'figures'>, countMisses: CountMisses): void {
   const figures: Record<string, number> = {};
   let sum = 0;
   for (const trace of TRACES) {
     if (!isSelected(ALL_TRACES, rowOf(trace))) continue;
-    const percent = missPercent(create(trace.maxEntries), read(trace));
+    const requests = read(trace);
+    const percent = (100 * countMisses(trace.maxEntries, requests)) / requests.length;
     if (isSelected(rowOf(trace))) figures[rowOf(trace)] = percent;
     sum += percent;
   }
@@ -59,7 +59,7 @@ export function run(
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
 }
 
-function missPercent(cache: Store, requests: Int32Array): number {
+export function missesOf(cache: Store, requests: Int32Array): number {
   let misses = 0;
   for (const id of requests) {
     const key = `item:${id}`;
@@ -67,7 +67,7 @@ function missPercent(cache: Store, requests: Int32Array): number {
     cache.set(key, true);
     misses += 1;
   }
-  return (100 * misses) / requests.length;
+  return misses;
 }
 
 /** A gzip file has an id on each line, or a `*` that is no request. An xz file has big-endian ids. */

@@ -5,6 +5,8 @@
  * update. Both then read what a view would redraw: the whole content as an immutable value, or for
  * `one shape` only the shape that has moved. An open ends with a read and one edit.
  */
+import { execFileSync } from 'node:child_process';
+import { writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { isSelected } from '../contender.ts';
 import { cpuMs } from '../timing.ts';
@@ -134,21 +136,54 @@ export function medianMs(runs: number, work: () => void): number {
   return times(runs, () => cpuMs(work)).sort((a, b) => a - b)[runs >> 1] as number;
 }
 
-/** Measures the selected applications, each after a warm-up on another document. */
+/** No further pass of the warm-up begins after this time, because some take a peer many seconds. */
+const MAX_WARM_UP_MS = 2_000;
+const MAX_WARM_UP_PASSES = 4;
+
+/**
+ * Measures each selected application in a new process, so that none has warmed up another. That process
+ * runs the same program with `--application`, and ends in this call.
+ */
 export function measureApplications<Document>(library: Library<Document>): Figures {
-  const { size = 1, history = 1 } = parseArgs({ strict: false }).values;
+  const { application } = parseArgs({ strict: false }).values;
+  if (application) {
+    writeSync(1, JSON.stringify(measurePasses(library, application as Name)));
+    process.exit(0);
+  }
+
   const figures: Figures = {};
-  for (const [name, usual] of Object.entries(WORKLOADS) as [Name, Workload][]) {
-    if (!isSelected(`${name}, local edit`, `${name}, remote edit`, `${name}, open`)) continue;
-    measure(library, name, { ...usual, edits: usual.edits / 2, timed: usual.timed / 2 });
-    const scaled = {
-      ...usual,
-      size: usual.size * Number(size),
-      edits: usual.edits * Number(history),
-      // A peer's read costs the whole content, so fewer are timed in a larger document.
-      timed: Math.ceil(usual.timed / Math.sqrt(Number(size) * Number(history))),
-    };
-    Object.assign(figures, measure(library, name, scaled));
+  for (const name of Object.keys(WORKLOADS)) {
+    const rows = ['local edit, cold', 'remote edit, cold', 'open'].map((row) => `${name}, ${row}`);
+    if (!isSelected(...rows)) continue;
+    const command = [...process.argv.slice(1), `--application=${name}`];
+    Object.assign(
+      figures,
+      JSON.parse(execFileSync(process.execPath, command, { encoding: 'utf8' })),
+    );
+  }
+  return figures;
+}
+
+/** Each pass has a new document. The first gives the cold figures, and the last all others. */
+function measurePasses<Document>(library: Library<Document>, name: Name): Figures {
+  const { size = 1, history = 1 } = parseArgs({ strict: false }).values;
+  const usual = WORKLOADS[name];
+  const scaled = {
+    ...usual,
+    size: usual.size * Number(size),
+    edits: usual.edits * Number(history),
+    // A peer's read costs the whole content, so fewer are timed in a larger document.
+    timed: Math.ceil(usual.timed / Math.sqrt(Number(size) * Number(history))),
+  };
+
+  const endMs = performance.now() + MAX_WARM_UP_MS;
+  const cold = measure(library, name, scaled);
+  for (let passes = 1; passes < MAX_WARM_UP_PASSES && performance.now() < endMs; passes += 1) {
+    measure(library, name, scaled);
+  }
+  const figures = measure(library, name, scaled);
+  for (const row of [`${name}, local edit`, `${name}, remote edit`]) {
+    figures[`${row}, cold`] = cold[row]!;
   }
   return figures;
 }

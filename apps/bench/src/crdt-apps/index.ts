@@ -10,9 +10,10 @@ function row(name: string, unit: string, target?: Target): Measure {
 }
 
 function edits(application: string, ratio: number): Measure[] {
-  return ['local', 'remote'].map((side) =>
+  return ['local', 'remote'].flatMap((side) => [
     row(`${application}, ${side} edit`, 'µs', `ratio >= ${ratio}`),
-  );
+    row(`${application}, ${side} edit, cold`, 'µs'),
+  ]);
 }
 
 export const bench: Bench = {

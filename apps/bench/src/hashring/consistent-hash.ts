@@ -9,10 +9,12 @@ interface Ring {
   remove(node: string): Ring;
 }
 
-const { default: ConsistentHash } = await peer<{ default: new () => Ring }>('consistent-hash');
-const ring: Placement<Ring> = {
+const { default: ConsistentHash } = await peer<{ default: new (options: object) => Ring }>(
+  'consistent-hash',
+);
+const withPoints = (weight: number): Placement<Ring> => ({
   make: (nodes) => {
-    const view = new ConsistentHash();
+    const view = new ConsistentHash({ weight });
     for (const node of nodes) view.add(node);
     view.get('key');
     return view;
@@ -21,16 +23,18 @@ const ring: Placement<Ring> = {
   findTwo: (view, key) => view.get(key, 2),
   add: (view, node) => view.add(node),
   remove: (view, node) => view.remove(node),
-};
+});
+// Its default, because its range of 100,003 has no room for 1,000 nodes with 160 points.
+const ring = withPoints(40);
 
 await run(
   {
     name: 'consistent-hash',
     version: peerVersion('consistent-hash'),
-    configuration: 'defaults: 40 random points per node',
+    configuration: '160 random points a node in the README rows, and otherwise its default of 40',
   },
   {
-    ...readmeCalls(ring),
+    ...readmeCalls(withPoints(160)),
     'a. look-up, HashRing': lookUp(ring),
     'd. a ring of 1,000 nodes is made': build(ring),
     'e. one of 1,000 nodes leaves a ring': change(ring),

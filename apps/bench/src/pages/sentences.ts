@@ -53,6 +53,8 @@ export const SENTENCES: Readonly<Record<string, Sentences>> = {
     weak: {
       'shapes, remote edit':
         'Applying a remote edit to a shared map of 1,000 entries, and reading the whole map, takes {ours}, against {theirs} in {peer}',
+      'shapes, remote edit, cold':
+        'In a new process, applying a remote edit to a shared map of 1,000 entries, and reading the whole map, takes {ours}, against {theirs} in {peer}',
       'shapes, local edit':
         'Editing a shared map of 1,000 entries, and reading the whole map, takes {ours}, against {theirs} in {peer}',
     },
@@ -75,6 +77,8 @@ export const SENTENCES: Readonly<Record<string, Sentences>> = {
       'The middleware adds {ours} of CPU time to a request in Express, against {theirs} for {peer}',
     ],
     weak: {
+      'a decision, awaited':
+        'An awaited decision in memory takes {ours} of CPU time, against {theirs} in {peer}',
       'one caller, 10,000 keys':
         'On PostgreSQL, a single caller gets {ours} decisions a second, against {theirs} with {peer}',
     },
@@ -108,6 +112,8 @@ export const SENTENCES: Readonly<Record<string, Sentences>> = {
     ],
     weak: {
       'a fourth node joins': 'Adding a fourth node takes {ours}, against {theirs} in {peer}',
+      'the owner of a Cyrillic key among 3 nodes':
+        'Finding the owner of a Cyrillic key takes {ours}, against {theirs} in {peer}',
       'one of 1,000 nodes leaves a ring':
         'Removing one of 1,000 nodes takes {ours}, against {theirs} in {peer}',
     },

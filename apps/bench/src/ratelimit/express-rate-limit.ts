@@ -1,6 +1,6 @@
 /** The middleware of express-rate-limit, and its memory store alone. */
 import { peer, peerVersion } from '../contender.ts';
-import { addedToRequest } from './express.ts';
+import { addedToRequest, IPV4_MAPPED } from './express.ts';
 import { awaited, bytes, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
 
 interface Store {
@@ -20,9 +20,10 @@ const make = (windowMs: number): Store => {
 const store = make(WINDOW_MS);
 // Its API is always asynchronous, so this is the cost of a decision to its users.
 const increment = awaited((key) => store.increment(key));
-const inExpress = (standardHeaders: string) =>
-  addedToRequest(() =>
-    rateLimit({ limit: 100, windowMs: WINDOW_MS, standardHeaders, legacyHeaders: false }),
+const inExpress = (standardHeaders: string, prefix?: string) =>
+  addedToRequest(
+    () => rateLimit({ limit: 100, windowMs: WINDOW_MS, standardHeaders, legacyHeaders: false }),
+    prefix,
   );
 
 await run(
@@ -38,6 +39,7 @@ await run(
     }),
     'Express: added to a request, draft-8 headers': inExpress('draft-8'),
     'Express: added to a request, draft-7 headers': inExpress('draft-7'),
+    'Express: added to a request, dual-stack listener': inExpress('draft-8', IPV4_MAPPED),
     'a. a decision': increment,
     'b. a decision, awaited': increment,
     'c. memory a key, of a million': bytes(() => {

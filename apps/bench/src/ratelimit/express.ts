@@ -14,6 +14,8 @@ interface App extends RequestListener {
 }
 
 const CLIENTS = Array.from({ length: 1_000 }, (_, i) => `10.0.${i >> 8}.${i & 255}`);
+/** Precedes an IPv4 client's address on a dual-stack listener, such as that of `app.listen(3000)`. */
+export const IPV4_MAPPED = '::ffff:';
 /** Within the limit of 100 for each client. */
 const TURNS = 20;
 
@@ -21,7 +23,7 @@ const TURNS = 20;
 const requirePeer = createRequire(realpathSync(peerFile('express-rate-limit/package.json')));
 
 /** Returns a function that serves each client once, and resolves to the CPU microseconds. */
-function serverWith(middleware?: unknown): () => Promise<number> {
+function serverWith(clients: readonly string[], middleware?: unknown): () => Promise<number> {
   const app: App = requirePeer('express')();
   let onServed: () => void;
   if (middleware) app.use(middleware);
@@ -32,7 +34,7 @@ function serverWith(middleware?: unknown): () => Promise<number> {
 
   return async () => {
     const start = process.cpuUsage();
-    for (const remoteAddress of CLIENTS) {
+    for (const remoteAddress of clients) {
       const request = new IncomingMessage({ remoteAddress } as Socket);
       request.method = 'GET';
       request.url = '/';
@@ -49,10 +51,11 @@ function serverWith(middleware?: unknown): () => Promise<number> {
   };
 }
 
-export function addedToRequest(makeMiddleware: () => unknown): Measurements[string] {
+export function addedToRequest(makeMiddleware: () => unknown, prefix = ''): Measurements[string] {
+  const clients = CLIENTS.map((address) => prefix + address);
   return async () => {
-    const limited = serverWith(makeMiddleware());
-    const bare = serverWith();
+    const limited = serverWith(clients, makeMiddleware());
+    const bare = serverWith(clients);
     let addedUs = 0;
     for (let turn = 0; turn < TURNS; turn += 1) addedUs += (await limited()) - (await bare());
     return addedUs / TURNS / CLIENTS.length;

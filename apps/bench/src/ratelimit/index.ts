@@ -4,7 +4,7 @@
 import type { Bench } from '../bench.ts';
 
 const flexible = { better: 'lower', against: 'rate-limiter-flexible' } as const;
-const rate = { unit: 'decisions/s', better: 'higher', against: 'rate-limiter-flexible' } as const;
+const rate = { unit: 'requests/s', better: 'higher', against: 'rate-limiter-flexible' } as const;
 
 export const bench: Bench = {
   package: 'ratelimit',
@@ -20,14 +20,21 @@ export const bench: Bench = {
       target: 'ratio >= 1',
     },
     { name: 'Express: added to a request, draft-7 headers', unit: 'CPU µs', better: 'lower' },
+    {
+      name: 'Express: added to a request, dual-stack listener',
+      unit: 'CPU µs',
+      better: 'lower',
+      target: 'ratio >= 6',
+    },
     { name: 'a. a decision', unit: 'CPU ns', target: 'ratio >= 5', ...flexible },
     { name: 'b. a decision, awaited', unit: 'CPU ns', target: 'ratio >= 3', ...flexible },
     { name: 'c. memory a key, of a million', unit: 'bytes', better: 'lower', target: 'ours <= 64' },
+    { name: 'd. through Redis, behind HTTP', target: 'ratio >= 1.2', ...rate },
     {
-      name: 'd. through Redis, 100 in flight',
-      unit: 'decisions/s',
-      better: 'higher',
-      target: 'ratio >= 1.4',
+      name: 'd. through Redis, behind HTTP, CPU of Node and Redis',
+      unit: 'CPU µs',
+      target: 'ratio >= 2',
+      ...flexible,
     },
     {
       name: 'e. a decision with the limit of its call',
@@ -36,10 +43,10 @@ export const bench: Bench = {
       ...flexible,
     },
     {
-      name: 'f. through Redis, 64 callers with limits of their own',
-      target: 'ratio >= 2',
+      name: 'f. through Redis, behind HTTP, with limits of their own',
+      target: 'ratio >= 1.2',
       ...rate,
     },
-    { name: "g. a web process's shared limit, 64 callers", target: 'ratio >= 5', ...rate },
+    { name: "g. a web process's shared limit, behind HTTP", target: 'ratio >= 1.2', ...rate },
   ],
 };

@@ -3,7 +3,8 @@ import { RateLimiter } from '@ds/ratelimit';
 import { rateLimit } from '@ds/ratelimit/http';
 import { type IoredisClient, RedisLimiter } from '@ds/ratelimit/redis';
 import { ownVersion } from '../contender.ts';
-import { addedToRequest } from './express.ts';
+import { addedToRequest, IPV4_MAPPED } from './express.ts';
+import { behindHttp } from './http.ts';
 import {
   awaited,
   bytes,
@@ -14,7 +15,7 @@ import {
   run,
   WINDOW_MS,
 } from './load.ts';
-import { type Client, concurrent, inSteadyState, overRedis } from './redis.ts';
+import { type Client, overRedis } from './redis.ts';
 import { openWebProcess } from './web-process.ts';
 
 const README_POLICY = { limit: 100, per: 'minute' } as const;
@@ -22,14 +23,16 @@ const README_POLICY = { limit: 100, per: 'minute' } as const;
 // It has one form of headers, which is compared with two of the peer's.
 const inExpress = addedToRequest(() => rateLimit(README_POLICY));
 const limiter = new RateLimiter({ limit: LIMIT, windowMs: WINDOW_MS });
-const redis = await overRedis<Client & IoredisClient>((client) => {
+const redis = await overRedis<Client & IoredisClient>((client, serverCpuUs) => {
   const shared = new RedisLimiter({ name: 'api', limit: LIMIT, windowMs: WINDOW_MS, client });
+  const plain = behindHttp((key) => shared.decide(key), serverCpuUs);
   return {
-    'd. through Redis, 100 in flight': concurrent(100, (key) => shared.decide(key)),
+    'd. through Redis, behind HTTP': plain.perSecond,
+    'd. through Redis, behind HTTP, CPU of Node and Redis': plain.cpuUs,
     // The keys have three plans, so that each batch has different limits.
-    'f. through Redis, 64 callers with limits of their own': concurrent(64, (key, nth) =>
-      shared.decide(key, { limit: LIMIT * (1 + (nth % 3)) }),
-    ),
+    'f. through Redis, behind HTTP, with limits of their own': behindHttp((key, user) =>
+      shared.decide(key, { limit: LIMIT * (1 + (user % 3)) }),
+    ).perSecond,
   };
 });
 const planned = new RateLimiter({ limit: 1, windowMs: WINDOW_MS });
@@ -48,6 +51,10 @@ await run(
     }),
     'Express: added to a request, draft-8 headers': inExpress,
     'Express: added to a request, draft-7 headers': inExpress,
+    'Express: added to a request, dual-stack listener': addedToRequest(
+      () => rateLimit(README_POLICY),
+      IPV4_MAPPED,
+    ),
     'a. a decision': decisions((key) => limiter.decide(key).allowed),
     'b. a decision, awaited': awaited((key) => limiter.decide(key)),
     'c. memory a key, of a million': bytes(() => {
@@ -58,9 +65,8 @@ await run(
       (key) => planned.decide(key, { limit: LIMIT }).allowed,
     ),
     ...redis.measurements,
-    "g. a web process's shared limit, 64 callers": inSteadyState(
-      concurrent(64, (key) => web.limiter.decide(key)),
-    ),
+    "g. a web process's shared limit, behind HTTP": behindHttp((key) => web.limiter.decide(key))
+      .perSecond,
   },
 );
 redis.close();

@@ -1,7 +1,8 @@
 /** The most used limiter on npm: a fixed window from the first request, always asynchronous. */
 import { peer, peerVersion } from '../contender.ts';
+import { behindHttp } from './http.ts';
 import { awaited, bytes, LIMIT, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
-import { concurrent, inSteadyState, overRedis } from './redis.ts';
+import { overRedis } from './redis.ts';
 
 interface Limiter {
   consume(key: string): Promise<object>;
@@ -20,15 +21,16 @@ const make = (windowMs: number): Limiter =>
 const limiter = make(WINDOW_MS);
 // Its API is always asynchronous, so this is the cost of a decision to its users.
 const consume = awaited((key) => limiter.consume(key));
-const redis = await overRedis((storeClient) => {
+const redis = await overRedis((storeClient, serverCpuUs) => {
   const duration = WINDOW_MS / 1_000;
   const shared = new RateLimiterRedis({ storeClient, points: LIMIT, duration });
-  const decide = (key: string) => shared.consume(key);
-  // It has no limit for each call, and no limiter without a server, so one workload serves both rows.
+  const { perSecond, cpuUs } = behindHttp((key) => shared.consume(key), serverCpuUs);
+  // It has no limit for each call, and no limiter without a server, so one run serves all rows.
   return {
-    'd. through Redis, 100 in flight': concurrent(100, decide),
-    'f. through Redis, 64 callers with limits of their own': concurrent(64, decide),
-    "g. a web process's shared limit, 64 callers": inSteadyState(concurrent(64, decide)),
+    'd. through Redis, behind HTTP': perSecond,
+    'd. through Redis, behind HTTP, CPU of Node and Redis': cpuUs,
+    'f. through Redis, behind HTTP, with limits of their own': perSecond,
+    "g. a web process's shared limit, behind HTTP": perSecond,
   };
 });
 

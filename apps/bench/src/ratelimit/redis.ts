@@ -5,11 +5,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { freePorts } from '@ds/demo';
 import { type Measurements, peer } from '../contender.ts';
-import { perSecond } from '../timing.ts';
-import { KEYS } from './load.ts';
 
 export interface Client {
   ping(): Promise<unknown>;
+  info(section: 'cpu'): Promise<string>;
   disconnect(): void;
 }
 
@@ -20,7 +19,7 @@ export interface RedisMeasurements {
 
 /** @param connect makes the measurements that use the server */
 export async function overRedis<Connected extends Client>(
-  connect: (client: Connected) => Measurements,
+  connect: (client: Connected, serverCpuUs: () => Promise<number>) => Measurements,
 ): Promise<RedisMeasurements> {
   const program = ['redis-server', 'valkey-server'].find(
     (name) => spawnSync(name, ['--version']).status === 0,
@@ -38,7 +37,7 @@ export async function overRedis<Connected extends Client>(
   });
   (client as unknown as NodeJS.EventEmitter).on('error', () => {});
   await client.ping();
-  const measurements = connect(client);
+  const measurements = connect(client, () => cpuUsOf(client));
   const close = (): void => {
     client.disconnect();
     server.kill('SIGKILL');
@@ -46,25 +45,7 @@ export async function overRedis<Connected extends Client>(
   return { measurements, close };
 }
 
-/** Decisions per second, for all keys in turn. */
-export function concurrent(
-  callers: number,
-  decide: (key: string, nth: number) => unknown,
-): Measurements[string] {
-  return async (durationMs) => {
-    let next = 0;
-    return perSecond(callers, durationMs, () => {
-      next = (next + 1) % KEYS.length;
-      return decide(KEYS[next]!, next);
-    });
-  };
-}
-
-/** A key's leases grow with its demand, so the steady state follows a longer warm-up. The peer gets the same. */
-export function inSteadyState(measure: Measurements[string]): Measurements[string] {
-  let warmUp: Promise<number> | undefined;
-  return async (durationMs) => {
-    await (warmUp ??= measure(3_000));
-    return measure(durationMs);
-  };
+async function cpuUsOf(client: Client): Promise<number> {
+  const seconds = (await client.info('cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm);
+  return seconds.reduce((us, [, each]) => us + 1e6 * Number(each), 0);
 }

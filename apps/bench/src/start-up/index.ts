@@ -16,7 +16,7 @@ export const bench: Bench = {
     cpuTime('LSM tree: read-only run'),
     cpuTime('B+tree: import', 'ratio >= 1.8'),
     cpuTime('B+tree: run', 'ratio >= 0.65'),
-    cpuTime('B+tree: read-only run'),
+    cpuTime('B+tree: read-only run', 'ratio >= 1'),
     cpuTime('cache: import', 'ratio >= 0.45'),
     cpuTime('limiter: import', 'ratio >= 3'),
   ],
