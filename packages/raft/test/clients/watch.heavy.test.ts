@@ -353,3 +353,15 @@ describe('pushed answers', () => {
     expect(requests).toBe(2);
   });
 });
+
+it("a client's watch only moves forward on a network that loses, repeats and reorders", async () => {
+  const { world, members, connect, settle, until } = await groupWorld();
+  const { seen } = collect((await connect('web')).watch('x'));
+  await world.runFor(500);
+
+  world.configureNetwork({ loss: 0.01, duplicate: 0.2, reorder: 0.3 });
+  for (let x = 1; x <= 100; x += 1) await settle(members.a!.propose({ x }));
+  await until(() => seen.at(-1) === 100);
+  expect(seen).toEqual([...new Set(seen)].sort((a, b) => a! - b!));
+  expect(seen.length).toBeGreaterThan(20);
+});
