@@ -1,7 +1,7 @@
 /** Tests of backlogs that every index must pass. */
 import type { Journal } from '@ds/journal';
 import { expect, it, vi } from 'vitest';
-import { type Definition, type SagaContext, type Sagas, saga } from '../src/index.ts';
+import { type Definition, type SagaContext, type Sagas, saga, throttle } from '../src/index.ts';
 
 export interface BacklogSite<Tx = unknown> {
   /** Opens a worker with two slots. Earlier ones have been closed. */
@@ -63,6 +63,27 @@ export function testBacklogs<Tx>(siteOf: () => Promise<BacklogSite<Tx>>): void {
     const { read, drain } = await reopened(0, () => {});
     expect(read).toBeLessThan(20);
     expectByPriority(await drain());
+  });
+
+  it('more tenants than a worker has in memory take turns, at slots and at a throttle', async () => {
+    const [site, called, done] = [await siteOf(), [] as number[], new Set<number>()];
+    const limited = throttle('api', { limit: 1_000, per: 'second' });
+    const define = (isDoomed: boolean) =>
+      saga('job', async (ctx: SagaContext, n: number) => {
+        await ctx.step('work', { run: isDoomed ? hang : () => called.push(n) });
+        await ctx.step('call', { throttle: limited, run: () => void done.add(n) });
+      });
+    const first = await site.open([define(true)]);
+    const start = (n: number) =>
+      first.startByName('job', `j${n}`, n, { tenant: `é ${Math.max(n, 59)}` });
+    await Promise.all(Array.from({ length: 200 }, (_, n) => start(n)));
+    await first.close({ graceMs: 0 });
+
+    // The first 60 sagas are of one tenant.
+    const sagas = await site.open([define(false)]);
+    await vi.waitFor(() => expect(done.size).toBe(200), PATIENT);
+    await sagas.close();
+    expect(called.slice(-30).filter((n) => n >= 60)).toEqual([]);
   });
 
   it('sleeps that have ended together are drained whole, without a read of each beforehand', async () => {

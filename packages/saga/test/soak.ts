@@ -16,6 +16,7 @@ import { runNeighbours } from './simulation/neighbours.ts';
 import { runOrders } from './simulation/orders.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
+import { runTenants } from './simulation/tenants.ts';
 import { runThrottles } from './simulation/throttles.ts';
 
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
@@ -29,6 +30,7 @@ export const scenarios: readonly string[] = [
   'orders',
   'jobs',
   'throttles',
+  'tenants',
 ];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
@@ -39,6 +41,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
   if (scenario === 'orders') return soak(options, runOrders);
   if (scenario === 'jobs') return soak(options, runJobs);
   if (scenario === 'throttles') return soak(options, runThrottles);
+  if (scenario === 'tenants') return soak(options, (seed) => runTenants(seed));
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
@@ -48,6 +51,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
     ...prefixed('orders', await runOrders(seed)),
     ...prefixed('jobs', await runJobs(seed)),
     ...prefixed('throttles', await runThrottles(seed)),
+    ...prefixed('tenants', await runTenants(seed)),
     ...prefixed('limits', await runLimits(seed)),
   }));
 }

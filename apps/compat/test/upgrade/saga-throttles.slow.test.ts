@@ -64,7 +64,17 @@ describeWithPostgres('a worker of the previous release', () => {
       await Promise.all([old.close(), first.close()]);
       expect(calls).toHaveLength(2);
 
-      await using second = await open(current, 3);
+      // These wait in lines that only the previous release has written, and have no sleep left to wake them.
+      await using last = await open(previous, 2);
+      for (const id of ['d', 'e']) await last.startByName('order', id);
+      ids.push('d', 'e');
+      const waitsOnly = async (id: string) => Object.values((await last.describe(id)).steps).sort();
+      for (const id of ['d', 'e'])
+        await expect.poll(() => waitsOnly(id), PATIENT).toEqual(['ended', 'waiting']);
+      await last.close();
+      expect(calls).toHaveLength(2);
+
+      await using second = await open(current, 5);
       for (const id of [...ids, ...jobs.map((_, n) => `j${n}`)]) {
         await expect
           .poll(() => second.describe(id), PATIENT)

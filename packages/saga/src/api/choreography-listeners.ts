@@ -23,6 +23,8 @@ export interface ListenersOptions<Tx> {
   readonly sagas: Sagas<Tx>;
   /** Submits an event directly to a service's saga. Only the choreography may cancel one. */
   readonly submit: (id: string, event: () => SagaEvent) => Promise<void>;
+  /** The tenant of a choreography, which the sagas of its services inherit. */
+  readonly tenantOf: (id: string) => Promise<string | undefined>;
   readonly onError: (error: unknown) => void;
 }
 
@@ -51,10 +53,12 @@ export class Listeners<Tx> {
         this.#listen(choreography, service.name, async (record, id) => {
           const own = `${id}:${service.name}`;
           if (record.type === service.on) {
-            await this.#begin(part, own, record).catch(async (error: unknown) => {
-              if (!isErrorOfCode(error, 'SAGA_ID_TAKEN')) throw error;
-              await events.undo(id, service.name);
-            });
+            await this.#begin(part, own, record, await options.tenantOf(id)).catch(
+              async (error: unknown) => {
+                if (!isErrorOfCode(error, 'SAGA_ID_TAKEN')) throw error;
+                await events.undo(id, service.name);
+              },
+            );
           } else if (record.type === COMPLETED) {
             await unlessLate(options.sagas.signal(own, 'completed'));
           } else if (record.type === UNDONE && (await isNext(choreography, service, events, id))) {
@@ -66,8 +70,20 @@ export class Listeners<Tx> {
     }
   }
 
-  async #begin(part: Definition, id: string, { data, metadata }: JournalRecord): Promise<void> {
-    await Sagas.startCausedBy(this.#options.sagas, traceContextOf(metadata?.trace), part, id, data);
+  async #begin(
+    part: Definition,
+    id: string,
+    { data, metadata }: JournalRecord,
+    tenant: string | undefined,
+  ): Promise<void> {
+    await Sagas.startCausedBy(
+      this.#options.sagas,
+      traceContextOf(metadata?.trace),
+      part,
+      id,
+      data,
+      tenant,
+    );
   }
 
   async close(): Promise<void> {

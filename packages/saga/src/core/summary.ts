@@ -8,17 +8,19 @@ export interface Summary {
   readonly startedAtMs: number;
   /** Set if it was started with one, or has inherited it. */
   readonly priorityMs?: number;
+  readonly tenant?: string;
   /** The id of the saga that has started this one as its child. */
   readonly parentId?: string;
 }
 
 export function summaryOf(started: Extract<SagaEvent, { readonly type: 'started' }>): Summary {
-  const { saga, atMs: startedAtMs, priorityMs, parent } = started;
-  if (!priorityMs && !parent) return { saga, startedAtMs };
+  const { saga, atMs: startedAtMs, priorityMs, tenant, parent } = started;
+  if (!priorityMs && !tenant && !parent) return { saga, startedAtMs };
   return {
     saga,
     startedAtMs,
     ...(priorityMs ? { priorityMs } : {}),
+    ...(tenant && { tenant }),
     ...(parent && { parentId: parent.id }),
   };
 }

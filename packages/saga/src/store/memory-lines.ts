@@ -1,13 +1,28 @@
 /** The lines of an index that is a view in memory (journal-index.ts). Each is a sorted array per owner. */
 import { byPosition, type Position } from '../core/rank.ts';
-import { type Entry, type LineOptions, positionOf } from './run-index.ts';
+import {
+  type Entry,
+  type HeadsOptions,
+  type LineHead,
+  type LineOptions,
+  positionOf,
+} from './run-index.ts';
 
 export class MemoryLines {
   /** By line, and then by owner. */
   readonly #lines = new Map<string, Map<string | undefined, Entry[]>>();
+  /** The keys of `#lines`, in order. */
+  #names: string[] = [];
 
-  names(owners: readonly string[] | undefined): string[] {
-    return [...this.#lines.keys()].filter((line) => this.#partsOf(line, owners).length > 0);
+  heads({ owners, after, before, limit }: HeadsOptions): LineHead[] {
+    const found: LineHead[] = [];
+    for (let at = this.#namesThrough(after); found.length < limit; at += 1) {
+      const line = this.#names[at];
+      if (line === undefined || line >= before) break;
+      const ranks = this.#partsOf(line, owners).map(([first]) => first!.rank!.rankMs);
+      if (ranks.length > 0) found.push({ line, rankMs: Math.min(...ranks) });
+    }
+    return found;
   }
 
   read({ line, owners, after, limit }: LineOptions): Entry[] {
@@ -26,6 +41,7 @@ export class MemoryLines {
   add(line: string, entry: Entry): void {
     const parts = this.#lines.get(line) ?? new Map<string | undefined, Entry[]>();
     const entries = parts.get(entry.owner) ?? [];
+    if (parts.size === 0) this.#names.splice(this.#namesThrough(line), 0, line);
     this.#lines.set(line, parts.set(entry.owner, entries));
     entries.splice(countThrough(entries, positionOf(entry)), 0, entry);
   }
@@ -37,11 +53,18 @@ export class MemoryLines {
     const entries = parts.get(entry.owner)!;
     entries.splice(countThrough(entries, positionOf(entry)) - 1, 1);
     if (entries.length === 0) parts.delete(entry.owner);
-    if (parts.size === 0) this.#lines.delete(line);
+    if (parts.size > 0) return;
+    this.#lines.delete(line);
+    this.#names.splice(this.#namesThrough(line) - 1, 1);
   }
 
   clear(): void {
     this.#lines.clear();
+    this.#names = [];
+  }
+
+  #namesThrough(line: string): number {
+    return countWhile(this.#names, (name) => name <= line);
   }
 
   #partsOf(line: string, owners: readonly string[] | undefined): Entry[][] {
@@ -52,12 +75,17 @@ export class MemoryLines {
   }
 }
 
-/** The number of entries up to and including a position, by binary search. */
+/** The number of entries up to and including a position. */
 function countThrough(entries: readonly Entry[], position: Position): number {
-  let [low, high] = [0, entries.length];
+  return countWhile(entries, (entry) => byPosition(positionOf(entry), position) <= 0);
+}
+
+/** A binary search for the end of the first items, which pass a test that no later one passes. */
+function countWhile<Item>(items: readonly Item[], passes: (item: Item) => boolean): number {
+  let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (byPosition(positionOf(entries[middle]!), position) <= 0) low = middle + 1;
+    if (passes(items[middle]!)) low = middle + 1;
     else high = middle;
   }
   return low;

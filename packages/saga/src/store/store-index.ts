@@ -7,10 +7,12 @@
 import { listStreams } from '@ds/journal/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import type { IndexState, State } from '../core/index-entry.ts';
-import type { Rank } from '../core/rank.ts';
+import { parseLine, type Rank } from '../core/rank.ts';
 import {
   type Commit,
   type Entry,
+  type HeadsOptions,
+  type LineHead,
   type LineOptions,
   type Lines,
   type ListIdsOptions,
@@ -18,6 +20,7 @@ import {
   lineOf,
   positionOf,
   type RunIndex,
+  slotLineOf,
 } from './run-index.ts';
 import {
   bytesOf,
@@ -52,11 +55,11 @@ export class StoreIndex implements RunIndex<Transaction> {
       const line = lineOf(from);
       if (line !== undefined) tx.delete(lineKey(line, position));
       // A worker may have added it to the line of its name.
-      if (from.state === 'asleep') tx.delete(lineKey(from.rank.name, position));
+      if (from.state === 'asleep') tx.delete(lineKey(slotLineOf(from.rank), position));
     }
 
     const { state, atMs, rank, summary, ending, isWaiting } = to;
-    tx.put(entryKey(to, id), rank ? bytesOf(`${rank.rankMs} ${rank.name}`) : EMPTY);
+    tx.put(entryKey(to, id), rank ? rankValue(rank) : EMPTY);
     const line = lineOf(to);
     if (line !== undefined) putInLine(tx, line, id, to);
     tx.put(summaryKey(id), bytesOf(JSON.stringify({ state, atMs, summary, ending, isWaiting })));
@@ -97,7 +100,7 @@ export class StoreIndex implements RunIndex<Transaction> {
       if (!withRanks || value.length === 0) return entry;
       const rank = rankIn(value);
       const place =
-        outsideLines && this.#store.get(lineKey(rank.name, { id, rankMs: rank.rankMs }));
+        outsideLines && this.#store.get(lineKey(slotLineOf(rank), { id, rankMs: rank.rankMs }));
       return { id, state, atMs, rank, isInLine: Boolean(place) };
     });
   }
@@ -127,14 +130,15 @@ class StoreLines implements Lines<Transaction> {
     this.#store = store;
   }
 
-  async names(): Promise<readonly string[]> {
-    const names: string[] = [];
-    const prefix = linePrefix();
-    for (let gt = prefix; ; gt = lineEnd(names.at(-1)!)) {
-      const [first] = this.#store.range({ prefix, gt, limit: 1 });
-      if (first === undefined) return names;
-      names.push(parseLineKey(first.key).line);
+  async heads({ after, before, limit }: HeadsOptions): Promise<readonly LineHead[]> {
+    const heads: LineHead[] = [];
+    const lt = linePrefix(before);
+    while (heads.length < limit) {
+      const [first] = this.#store.range({ gt: lineEnd(heads.at(-1)?.line ?? after), lt, limit: 1 });
+      if (first === undefined) break;
+      heads.push(parseLineKey(first.key));
     }
+    return heads;
   }
 
   async read(options: LineOptions, commit: Commit<Transaction>): Promise<readonly Entry[]> {
@@ -143,7 +147,7 @@ class StoreLines implements Lines<Transaction> {
     const entries = Array.from(this.#store.range(range), ({ key, value }): Entry => {
       const { id, rankMs } = parseLineKey(key);
       const [state, atMs, name] = textOf(value).split(' ') as [State, string, string];
-      return { id, state, atMs: Number(atMs), rank: { name, rankMs } };
+      return { id, state, atMs: Number(atMs), rank: { ...parseLine(name), rankMs } };
     });
 
     const outdated = entries.filter((entry) => !exists(this.#store, entry));
@@ -164,15 +168,15 @@ class StoreLines implements Lines<Transaction> {
     return commit((tx) => {
       for (const entry of entries.filter((each) => exists(tx, each))) {
         const { id, rank } = entry;
-        tx.put(entryKey(entry, id), bytesOf(`${rank!.rankMs} ${rank!.name}`));
-        putInLine(tx, rank!.name, id, entry);
+        tx.put(entryKey(entry, id), rankValue(rank!));
+        putInLine(tx, slotLineOf(rank!), id, entry);
       }
     });
   }
 }
 
 function putInLine(tx: Transaction, line: string, id: string, entry: IndexState): void {
-  const { name, rankMs } = entry.rank!;
+  const [name, { rankMs }] = [slotLineOf(entry.rank!), entry.rank!];
   tx.put(lineKey(line, { id, rankMs }), bytesOf(`${entry.state} ${entry.atMs} ${name}`));
 }
 
@@ -180,7 +184,11 @@ function exists(store: Pick<Transaction, 'get'>, entry: Entry): boolean {
   return store.get(entryKey(entry, entry.id)) !== undefined;
 }
 
+function rankValue(rank: Rank): Uint8Array {
+  return bytesOf(`${rank.rankMs} ${slotLineOf(rank)}`);
+}
+
 function rankIn(value: Uint8Array): Rank {
   const [rankMs, name] = textOf(value).split(' ');
-  return { name: name!, rankMs: Number(rankMs) };
+  return { ...parseLine(name!), rankMs: Number(rankMs) };
 }

@@ -6,6 +6,7 @@
  *     65 <line> 00 <rank> <id>   a saga in a line. The value is `STATE TIME NAME`
  *     66 <id>                    a saga's state, time and summary, as JSON
  *
+ * `NAME` is the saga's line for a slot, and so ends in `#TENANT` if the saga has a tenant.
  * A time has 7 bytes, big-endian. A rank is a double whose bits are changed so that bytes sort like numbers.
  */
 import { type IndexState, STATES, type State } from '../core/index-entry.ts';
@@ -80,9 +81,9 @@ export function summaryKey(id: string): Uint8Array {
   return keyIn(SUMMARY, id);
 }
 
-/** The prefix of the keys of a line, or of all lines. */
-export function linePrefix(line?: string): Uint8Array {
-  return keyIn(LINE, line === undefined ? '' : `${line}\0`);
+/** The prefix of the keys of a line. */
+export function linePrefix(line: string): Uint8Array {
+  return keyIn(LINE, `${line}\0`);
 }
 
 /** Sorts after the keys of a line, and before those of the next. */

@@ -120,7 +120,8 @@ export class ThrottleLog<Tx> {
       else kept.delete(name);
     }
 
-    if (due.length > 0) {
+    // A full page moves to the end even if nothing in it is due, or the pages behind it would never be read.
+    if (due.length > 0 || page.length === SWEEP_PAGE) {
       await journal.append([registration([...kept.values()])]);
       await journal.retain(REGISTRY, { fromVersion: page.at(-1)!.version + 1 });
       if (page.length === SWEEP_PAGE && kept.size < SWEEP_PAGE / 2) return 0;

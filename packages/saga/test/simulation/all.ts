@@ -11,4 +11,5 @@ export { runOrders } from './orders.ts';
 export { runRepeatedSignals } from './repeated-signals.ts';
 export { runRequests } from './requests.ts';
 export { runRounds } from './rounds.ts';
+export { runTenants } from './tenants.ts';
 export { runThrottles } from './throttles.ts';

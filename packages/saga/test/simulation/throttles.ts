@@ -120,7 +120,9 @@ class Shop {
     const shapes = ['single', 'single', 'fan-out', 'sleeps', 'declined'] as const;
     const shape = name === 'builder' ? 'single' : drawOne(random, shapes);
     const priorityMs = random() < 0.2 ? 60_000 : 0;
-    const run = await web.startByName(name, id, { tenant, shape }, { priorityMs });
+    // Each key has sagas of several tenants, which take turns at it.
+    const options = { priorityMs, tenant: drawOne(random, [undefined, 'north', 'south']) };
+    const run = await web.startByName(name, id, { tenant, shape }, options);
 
     const isCancelled = random() < 0.1;
     if (isCancelled) {

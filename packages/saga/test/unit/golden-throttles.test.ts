@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { StoredRecord } from '../golden-jobs.ts';
+import { playTenants } from '../golden-tenants.ts';
 import { play, shop } from '../golden-throttles.ts';
 import { sharedJournal } from './shared-journal.ts';
 
@@ -27,8 +28,32 @@ it.each([
   ]);
 });
 
+const isCount = ({ stream }: StoredRecord): boolean => stream.startsWith('saga-receipt/throttle');
+const isOfSaga = ({ stream }: StoredRecord): boolean => /^saga(:|-index)/.test(stream);
+
+it('the current code writes their histories and index entries', async () => {
+  expect((await play()).filter(isOfSaga)).toEqual(golden('throttle-periods-1').filter(isOfSaga));
+});
+
+it('golden sagas of tenants continue in turns, under the stored count', async () => {
+  const { place, join, journal } = await sharedJournal();
+  for (const { stream, ...record } of golden('tenants-1'))
+    await journal.append([{ stream, records: [record] }]);
+
+  const calls: unknown[] = [];
+  const sagas = shop(
+    ({ sagaId }) => void calls.push([sagaId, Math.floor(place.clock.monotonic() / 60_000)]),
+  );
+  await join(sagas, { leaseMs: 15_000 });
+  await place.clock.run(200_000);
+  expect(calls).toEqual([
+    ['big-1', 1],
+    ['small', 2],
+    ['big-2', 3],
+  ]);
+});
+
 it('the current code writes their histories, counts and index entries', async () => {
-  const ofThrottles = (records: StoredRecord[]) =>
-    records.filter(({ stream }) => /^saga(:|-index|-receipt\/throttle)/.test(stream));
-  expect(ofThrottles(await play())).toEqual(ofThrottles(golden('throttle-periods-1')));
+  const isKept = (record: StoredRecord): boolean => isOfSaga(record) || isCount(record);
+  expect((await playTenants()).filter(isKept)).toEqual(golden('tenants-1').filter(isKept));
 });

@@ -10,7 +10,8 @@ it.each([
 ])('a line with %s forgets no saga, and keeps only its front', async (_, ranks) => {
   const stored = new Map<string, Position>();
   const join = (saga: Position): void => line.join({ ...saga, isStored: true });
-  const line: Line<InLine> = new Line(LENGTH, {
+  const line: Line<InLine> = new Line(() => LENGTH, {
+    onForgotten: (id) => expect(stored.has(id)).toBe(true),
     async read(after, limit) {
       const later = [...stored.values()].filter((each) => !after || byPosition(each, after) > 0);
       const page = later.sort(byPosition).slice(0, limit);
@@ -50,7 +51,7 @@ it.each([
 });
 
 it('sagas that are not stored are never forgotten, and equal ranks keep the order in which they came', () => {
-  const line = new Line<InLine>(LENGTH, undefined);
+  const line = new Line<InLine>(() => LENGTH, undefined);
   const ids = Array.from({ length: 100 }, (_, n) => `${100 - n}`);
   for (const id of [...ids, ...ids.toReversed()]) line.join({ id, rankMs: 0 });
   expect(line.firstOnes(100, () => true).map(({ id }) => id)).toEqual(ids);

@@ -424,11 +424,14 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await expect.poll(() => rowsOf(page), PATIENTLY).toHaveLength(8);
   });
 
-  it('shows priority and progress, and filters by name and prefix', async () => {
-    await sagas.start(video, 'acme/film', undefined, { priorityMs: 600_000 });
+  it('shows priority and progress, and filters by name, prefix and tenant', async () => {
+    await sagas.start(video, 'acme/film', undefined, { priorityMs: 600_000, tenant: 'Acme Ltd' });
     await sagas.start(video, 'other/film');
     await park('acme/order');
     const page = await visit('state=all');
+    await page.getByLabel('Filter by tenant').fill('Acme Ltd');
+    await expect.poll(() => rowsOf(page), PATIENTLY).toEqual(['acme/film', 'ready']);
+    await page.getByLabel('Filter by tenant').fill('');
     await page.getByLabel('Filter by id prefix').fill('acme/');
     await expect
       .poll(() => rowsOf(page), PATIENTLY)
@@ -440,6 +443,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
       await page.locator(part).getByText('ahead by 10 min').waitFor();
       await page.locator(part).getByText('transcode: {"percent":40}').waitFor();
     }
+    await page.locator('#facts').getByText('Acme Ltd').waitFor();
     expect(await buttonsOf(page)).toEqual(['Cancel']);
     for (const id of ['acme/film', 'other/film']) await sagas.cancel(id);
   });

@@ -1,5 +1,7 @@
+import { sleep } from '@ds/clock';
 import { openJournal } from '@ds/journal';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { NO_CALLS } from '../../src/core/permits.ts';
 import {
   type Definition,
   NonRetryableError,
@@ -11,6 +13,7 @@ import {
   throttle,
 } from '../../src/index.ts';
 import { StoreIndex } from '../../src/store/store-index.ts';
+import { ThrottleLog } from '../../src/store/throttle-log.ts';
 import { errorOf, Fixture } from './fixture.ts';
 import { sharedJournal } from './shared-journal.ts';
 
@@ -145,6 +148,26 @@ describe('a throttled call', () => {
       expect((await sagas.describe(id)).ending).toBe('compensated');
   });
 
+  it('does not hide that its saga is parked, and is made all the same after a restart', async () => {
+    const { clock, open, run, called } = await embedded(perSecond(1));
+    const label = { retry: { attempts: 1 }, run: () => Promise.reject(new Error('no address')) };
+    const parcel = saga('parcel', async (ctx) => {
+      await ctx.pivot('charge', { throttle: perSecond(1), run });
+      await Promise.all([
+        ctx.step('label', label),
+        ctx.step('mail', { throttle: perSecond(1), run }),
+      ]);
+    });
+    const sagas = await open(parcel);
+    await sagas.start(parcel, 'p');
+    await clock.run(100);
+    expect(await sagas.list({ state: 'parked' })).toMatchObject([{ id: 'p' }]);
+
+    await open(parcel);
+    await clock.run(2_000);
+    expect(called()).toEqual(['p', 'p']);
+  });
+
   it('may be a retry or a compensation', async () => {
     const { clock, open, run, calls, busiest } = await embedded(perSecond(2));
     const flaky = (call: StepCall): void => {
@@ -162,7 +185,7 @@ describe('a throttled call', () => {
     expect([calls.length, busiest()]).toEqual([12, 2]);
   });
 
-  it('keeps its permit while long steps fill the slots', async () => {
+  it('keeps its turn while long steps fill the slots', async () => {
     const { clock, open, order, called } = await embedded(perSecond(1), 1);
     const run = () => new Promise<void>((resolve) => clock.setTimer(10_000, resolve));
     const long = saga('long', (ctx) => ctx.step('work', { run }));
@@ -213,6 +236,59 @@ it('idle keys leave nothing behind, also those of a worker that has crashed', as
   expect(await left()).toEqual([]);
 });
 
+it('keys with a long period do not keep the idle keys behind them stored', async () => {
+  const { place, journal } = await sharedJournal();
+  const log = new ThrottleLog(journal, place.clock, (error) => expect.unreachable(String(error)));
+  const write = (name: string, periodMs: number) =>
+    log.write(name, 0, { ...NO_CALLS, idleAtMs: place.clock.now() + periodMs });
+  await place.until(
+    Promise.all([...ids(1_000).map((id) => write(id, 1e9)), write('brief', 1_000)]),
+  );
+  for (let sweeps = 0; sweeps < 3; sweeps += 1) {
+    log.sweepIfDue();
+    await place.clock.run(70_000);
+  }
+  const kept = (await Array.fromAsync(journal.read({ category: 'saga-receipt' }))).flat();
+  expect(kept.filter(({ type }) => type === 'permits')).toHaveLength(1_000);
+});
+
+it.each([false, true])(
+  'priorities count among more keys than are in memory (restart: %s)',
+  async (restarts) => {
+    const { clock, open, run, called } = await embedded(perSecond(1), 1);
+    const slowly = async (call: StepCall) => {
+      run(call);
+      await sleep(clock, 100);
+    };
+    const mail = saga('mail', (ctx) =>
+      ctx.step('send', { throttle: perSecond(1).for(ctx.sagaId), run: slowly }),
+    );
+    const sagas = await open(mail);
+    for (const id of ids(600)) await sagas.start(mail, id);
+    await sagas.start(mail, 'paid', undefined, { priorityMs: 60_000 });
+    if (restarts) await open(mail);
+    await clock.run(1_000);
+    expect(called()).toContain('paid');
+  },
+);
+
+it('a worker neither reads nor writes while keys only wait, also after a restart', async () => {
+  const daily = throttle('mail', { limit: 1, per: 'day' });
+  const { place, clock, open, sagas, start, order, calls } = await embedded(daily);
+  for (const user of ids(300)) await start(sagas, [`${user}-a`, `${user}-b`], user);
+  await clock.run(10_000);
+  expect(calls).toHaveLength(300);
+
+  await open(order(daily));
+  await clock.run(10_000);
+  const spies = (['write', 'range', 'get'] as const).map((name) => vi.spyOn(place.store, name));
+  await clock.run(86_000_000);
+  for (const spy of spies) expect(spy).not.toHaveBeenCalled();
+  vi.restoreAllMocks();
+  await clock.run(1_000_000);
+  expect(calls).toHaveLength(600);
+});
+
 describe('workers that share a throttle', () => {
   async function workers(limited: Throttle) {
     const shared = await sharedJournal();
@@ -253,7 +329,7 @@ describe('workers that share a throttle', () => {
     expect([new Set(called()).size, busiest()]).toEqual([30, 4]);
   });
 
-  it('get back the permits of one that closes before it has used them', async () => {
+  it('lose no permit to one that closes while its saga waits for a slot', async () => {
     const { place, join, until } = await sharedJournal();
     const { order, called } = service(place);
     const daily = order(throttle('mail', { limit: 1, per: 'day' }));

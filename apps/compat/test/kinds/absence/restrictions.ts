@@ -156,7 +156,7 @@ export const RESTRICTIONS: Rows = {
       const sagas = closedLater(await openMemorySagas({ sagas: [order] }));
       return sagas.signalWithStart(order, 'a', { name: 'paid', ...unset });
     },
-    'Sagas.find: saga, state': async (_, unset) =>
+    'Sagas.find: saga, state, tenant': async (_, unset) =>
       closedLater(await openMemorySagas({ sagas: [] })).find(unset),
     'openRaftMember: mayJoin': (_, unset) => openRaftMember({ ...group(), ...MACHINE, ...unset }),
     'openRing: mayJoin': (_, unset) => openRing({ ...group(), ...unset }),

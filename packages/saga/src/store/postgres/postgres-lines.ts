@@ -1,8 +1,15 @@
 /** The lines of the index in PostgreSQL, which are ranges of the partial index `runs_in_line`. */
 import type { Database } from '@ds/internal/postgres';
 import type { IndexState, State } from '../../core/index-entry.ts';
-import { rankIn } from '../../core/rank.ts';
-import type { Entry, LineOptions, Lines } from '../run-index.ts';
+import { parseLine, rankIn } from '../../core/rank.ts';
+import {
+  type Entry,
+  type HeadsOptions,
+  type LineHead,
+  type LineOptions,
+  type Lines,
+  slotLineOf,
+} from '../run-index.ts';
 import { ask, askPrimary } from './query.ts';
 import { IS_IN_LINE, IS_NOTED } from './tables.ts';
 
@@ -38,20 +45,22 @@ export class PostgresLines implements Lines<unknown> {
   }
 
   /** A loose index scan, with one lookup for each owner and line. */
-  async names(owners: readonly string[] | undefined): Promise<readonly string[]> {
-    const first = (condition: string): string => `(SELECT line FROM ${this.#runs}
-      WHERE ${IS_IN_LINE} AND owner = n.who AND ${condition} ORDER BY line LIMIT 1)`;
-    const rows = await askPrimary<{ name: string }>(
+  async heads({ owners, after, before, limit }: HeadsOptions): Promise<readonly LineHead[]> {
+    const first = (above: string): string => `LATERAL (SELECT line, rank_ms FROM ${this.#runs}
+      WHERE ${IS_IN_LINE} AND owner = n.who AND line > ${above} AND line < $3
+      ORDER BY line, rank_ms LIMIT 1) AS f`;
+    const rows = await askPrimary<{ line: string; rank_ms: string }>(
       this.#database,
-      `WITH RECURSIVE names (who, name) AS (
-         SELECT who, ${first('true')} FROM (${OWNERS}) AS n (who)
+      `WITH RECURSIVE heads AS (
+         SELECT who, f.*, 1 AS number FROM (${OWNERS}) AS n (who), ${first('$2')}
          UNION ALL
-         SELECT who, ${first('line > n.name')} FROM names AS n WHERE name IS NOT NULL
+         SELECT who, f.*, number + 1 FROM heads AS n, ${first('n.line')} WHERE number < $4::int
        )
-       SELECT DISTINCT name FROM names WHERE name IS NOT NULL`,
-      [owners],
+       SELECT line, min(rank_ms) AS rank_ms FROM heads GROUP BY line ORDER BY line LIMIT $4::int`,
+      [owners, after, before, limit],
+      'ORDER BY line',
     );
-    return rows.map(({ name }) => name);
+    return rows.map(({ line, rank_ms }) => ({ line, rankMs: Number(rank_ms) }));
   }
 
   async read({ line, owners, after, limit }: LineOptions): Promise<readonly Entry[]> {
@@ -68,7 +77,7 @@ export class PostgresLines implements Lines<unknown> {
     return rows.map((row) => {
       const { id, state, atMs, rank } = entryOf(row);
       // A row of an earlier release has no details, and stands in the line of its name.
-      return { id, state, atMs, rank: rank ?? { name: line, rankMs: Number(row.rank_ms) } };
+      return { id, state, atMs, rank: rank ?? { ...parseLine(line), rankMs: Number(row.rank_ms) } };
     });
   }
 
@@ -87,7 +96,7 @@ export class PostgresLines implements Lines<unknown> {
         entries.map(({ id }) => id),
         entries.map(({ state }) => state),
         entries.map(({ atMs }) => atMs),
-        entries.map(({ rank }) => rank!.name),
+        entries.map(({ rank }) => slotLineOf(rank!)),
         entries.map(({ rank }) => rank!.rankMs),
       ],
     );

@@ -3,7 +3,8 @@
  *
  *     the calls wait for ...              meanwhile the saga ...                  and continues when ...
  *     a worker that is not closing        is handed over                          another worker takes it
- *     a permit of their throttle          leaves memory                           its line wakes it
+ *     its turn at their throttle          leaves memory                           the throttle has room
+ *     a permit of that throttle           takes a slot, and stays with it         a claim has answered it
  *     a slot                              is handed over, and joins the line      the scheduler serves it
  *     the worker's lease                  stays, with its slot                    the next heartbeat is read
  *     room in the quarantine              stays, without a slot                   another saga leaves that
@@ -49,6 +50,7 @@ export class StepGate<Tx> {
   readonly #options: StepGateOptions<Tx>;
   /** Limits how many sagas run concurrently among those that may have crashed their worker. */
   readonly #quarantine: Quarantine<ActiveRun<Tx>>;
+  readonly #takeSlot = (run: ActiveRun<Tx>): boolean => this.takeSlot(run);
 
   constructor(options: StepGateOptions<Tx>) {
     this.#options = options;
@@ -87,11 +89,12 @@ export class StepGate<Tx> {
     if (quarantineLimit === undefined) this.#quarantine.leave(run);
     if (isClosing()) return run.handOver(wakeAtMs);
 
-    const { due, events } = throttles.permit(run, runnable.due);
+    const { due, events, isAsking } = throttles.permit(run, runnable.due, this.#takeSlot);
     if (events?.length) return append(run, events);
 
     if (awaitsRequests) timeouts!.hold(run.id);
     if (due.length === 0 && !hasTurn) {
+      if (isAsking) return run.suspend(wakeAtMs, true);
       const stays = awaitsRequests && timeouts!.size <= MAX_LOADED_AT_BARRIER;
       return stays ? this.#keepWithoutSlot(run, wakeAtMs) : run.suspend(wakeAtMs);
     }
@@ -111,19 +114,20 @@ export class StepGate<Tx> {
       run.start(call);
       if (needsPermit && run.isCalling(call)) throttles.onStarted(run.id, call);
     }
-    return isClosing() ? run.handOver(wakeAtMs) : run.suspend(wakeAtMs);
+    return isClosing() ? run.handOver(wakeAtMs) : run.suspend(wakeAtMs, isAsking);
   }
 
   /** The run has left memory, and gives up all that it had. */
   onUnloaded(run: ActiveRun<Tx>): void {
     this.#options.slots.release(run);
     this.#quarantine.leave(run);
-    this.#options.throttles.onUnloaded(run.id);
+    this.#options.throttles.onSlotReleased(run.id);
   }
 
   /** Keeps a run in memory until it is driven again, and gives its slot to another saga. */
   #keepWithoutSlot(run: ActiveRun<Tx>, wakeAtMs: number): RunOutcome | undefined {
     this.#options.slots.release(run);
+    this.#options.throttles.onSlotReleased(run.id);
     this.#options.onSlotFree();
     return run.suspend(wakeAtMs, true);
   }

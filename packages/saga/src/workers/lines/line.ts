@@ -21,6 +21,8 @@ export interface LineSource {
   readonly read: StoredLine;
   /** Lets those sagas of a page join that are still waiting. It is called for an empty page too. */
   readonly onPage: (entries: readonly Entry[]) => void;
+  /** Called for each saga that leaves memory without `remove`. */
+  readonly onForgotten: (id: string) => void;
 }
 
 /** `number` keeps sagas of equal rank in the order in which they joined. */
@@ -30,7 +32,7 @@ interface Place<Saga> {
 }
 
 export class Line<Saga extends InLine> {
-  readonly #length: number;
+  readonly #length: () => number;
   readonly #source: LineSource | undefined;
   readonly #places = new Map<string, Place<Saga>>();
   /** May have places that have left `#places`. */
@@ -43,11 +45,12 @@ export class Line<Saga extends InLine> {
   #ahead = 0;
   #reads = 0;
   #isJoining = false;
+  #isClosed = false;
 
   /** @param length the sagas in a page. The front has at most twice as many stored ones. */
-  constructor(length: number, source: LineSource | undefined) {
+  constructor(length: () => number, source: LineSource | undefined) {
     this.#length = length;
-    this.#compactAt = 2 * length;
+    this.#compactAt = 2 * length();
     this.#source = source;
   }
 
@@ -57,7 +60,12 @@ export class Line<Saga extends InLine> {
 
   /** Whether the index may have sagas that are not here. */
   get isCut(): boolean {
-    return this.#cut !== undefined || this.#reads > 0;
+    return !this.#isClosed && (this.#cut !== undefined || this.#reads > 0);
+  }
+
+  /** Whether the index has all the sagas that are here. */
+  get isStored(): boolean {
+    return this.#places.values().every(({ saga }) => saga.isStored);
   }
 
   get(id: string): Saga | undefined {
@@ -114,14 +122,27 @@ export class Line<Saga extends InLine> {
     return this.#read(undefined, hasNewSagas || !this.isCut);
   }
 
+  /** Forgets all sagas, which must be stored, and ignores the pages that are on their way. */
+  close(): void {
+    this.#isClosed = true;
+    for (const id of this.#places.keys()) this.#forget(id);
+  }
+
+  #forget(id: string): void {
+    this.#places.delete(id);
+    this.#source!.onForgotten(id);
+  }
+
   async #read(after: Position | undefined, setsCut: boolean): Promise<void> {
     const { read, onPage } = this.#source!;
+    const length = this.#length();
     this.#reads += 1;
-    const page = await read(after, this.#length);
+    const page = await read(after, length);
     this.#reads -= 1;
+    if (this.#isClosed) return;
 
     // The cut comes first, so that `onPage` can tell whether the line has ended.
-    if (page.length === this.#length && setsCut) this.#cutAt(positionOf(page.at(-1)!));
+    if (page.length === length && setsCut) this.#cutAt(positionOf(page.at(-1)!));
     // No refill may begin until the whole page has joined.
     this.#isJoining = true;
     onPage(page);
@@ -131,7 +152,8 @@ export class Line<Saga extends InLine> {
 
   #refillIfShort(): void {
     const cut = this.#cut;
-    if (cut === undefined || this.#ahead > this.#length / 2 || this.#isJoining) return;
+    if (cut === undefined || this.#isJoining || this.#isClosed) return;
+    if (this.#ahead > this.#length() / 2) return;
     // A saga that is forgotten during this read sets a new cut.
     this.#cut = undefined;
     this.#ahead = 0;
@@ -155,13 +177,14 @@ export class Line<Saga extends InLine> {
     const stored = [...this.#places.values().map(({ saga }) => saga)].filter(
       (saga) => saga.isStored,
     );
-    if (stored.length > this.#length) {
-      for (const { id } of stored.sort(byPosition).splice(this.#length)) this.#places.delete(id);
+    const length = this.#length();
+    if (stored.length > length) {
+      for (const { id } of stored.sort(byPosition).splice(length)) this.#forget(id);
       this.#cutAt(stored.at(-1)!);
     }
     this.#heap = new MinHeap<Place<Saga>>(byRank);
     for (const place of this.#places.values()) this.#heap.push(place);
-    this.#compactAt = 2 * Math.max(this.#places.size, this.#length);
+    this.#compactAt = 2 * Math.max(this.#places.size, length);
   }
 }
 

@@ -90,6 +90,7 @@ function facts(status) {
   const progress = progressOf(status);
   return [
     cause && row('Cause', cause.message),
+    status.tenant && row('Tenant', status.tenant),
     priorityMs && row('Priority', priorityOf(priorityMs)),
     progress && row('Progress', progress),
     status.waitingForPlace && row('Waits for a place', (key ? 'key ' + key + ', ' : '') + 'behind ' + ahead.toLocaleString('en')),

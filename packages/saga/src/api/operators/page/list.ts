@@ -26,7 +26,7 @@ async function showList(isLatest) {
   if (isLatest()) drawRows(entries);
 }
 
-const filtersOf = ({ saga, prefix }) => ({ saga: saga.trim() || undefined, prefix: prefix || undefined });
+const filtersOf = ({ saga, prefix, tenant }) => ({ saga: saga.trim() || undefined, prefix: prefix || undefined, tenant: tenant || undefined });
 const isFiltered = () => Object.values(filtersOf(view)).some(Boolean);
 
 /** A search covers all sagas. Otherwise the state and the filters apply together. */
@@ -125,7 +125,7 @@ function rowOf(entry) {
 
 function drawStates() {
   const isSearching = view.search.trim() !== '';
-  for (const name of ['saga', 'prefix']) byId(name).disabled = isSearching;
+  for (const name of ['saga', 'prefix', 'tenant']) byId(name).disabled = isSearching;
   // The counts are those of all sagas, and would contradict a filtered list.
   const shown = isFiltered() ? {} : counts;
   draw('states', [view.state, shown, isSearching], () =>

@@ -18,6 +18,7 @@ const BODY = `<div id="refusal" role="alert" hidden><p></p><button id="dismiss">
 <div id="filters"><input id="search" type="search" placeholder="Search ids" aria-label="Search ids">
 <input id="saga" type="search" placeholder="Saga name" aria-label="Filter by saga name" list="names">
 <input id="prefix" type="search" placeholder="Id prefix" aria-label="Filter by id prefix">
+<input id="tenant" type="search" placeholder="Tenant" aria-label="Filter by tenant">
 <datalist id="names"></datalist></div>
 <ul id="sagas"></ul><p id="none" class="muted" hidden></p>
 <nav id="pages"><button id="previous">Previous</button><button id="next">Next</button>
@@ -42,8 +43,8 @@ function takeToken() {
   history.replaceState(null, '', location.pathname + location.search);
 }
 
-const DEFAULT_VIEW = { state: 'parked', search: '', saga: '', prefix: '', id: '' };
-const INPUTS = ['search', 'saga', 'prefix'];
+const DEFAULT_VIEW = { state: 'parked', search: '', saga: '', prefix: '', tenant: '', id: '' };
+const INPUTS = ['search', 'saga', 'prefix', 'tenant'];
 const view = {};
 
 function readAddress() {

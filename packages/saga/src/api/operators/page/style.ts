@@ -8,7 +8,7 @@ h3 { font-size: .95rem; margin: 1.4rem 0 .4rem }
 #login:not([hidden]) ~ * { display: none }
 #refusal:not([hidden]) { position: sticky; top: 0; z-index: 1; display: flex; align-items: center; gap: 1rem; padding: .5rem .8rem; margin: .5rem 0; border: 1px solid var(--bad); border-radius: .4rem; background: Canvas }
 #refusal p { flex: 1; min-width: 0; margin: 0; color: var(--bad); overflow-wrap: anywhere }
-#filters { display: grid; grid-template-columns: 1fr 1fr; gap: .4rem; margin-bottom: .5rem }
+#filters { display: grid; grid-template-columns: 1fr 1fr 1fr; gap: .4rem; margin-bottom: .5rem }
 #filters input { min-width: 0 }
 #filters input:disabled { opacity: .4 }
 #search { grid-column: 1 / -1 }
