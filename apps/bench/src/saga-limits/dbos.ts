@@ -3,17 +3,37 @@ import { peer, peerVersion } from '../contender.ts';
 import type { Dbos } from '../saga/dbos.ts';
 import { CONNECTIONS } from '../saga-orders/shop.ts';
 import { runDeployment } from './deployment.ts';
-import { LIMIT, type OpenQueue, PAID, SHARED_LIMIT, work } from './process.ts';
+import {
+  CALLS_PER_SECOND,
+  call,
+  LIMIT,
+  type OpenQueue,
+  PAID,
+  SHARED_LIMIT,
+  work,
+} from './process.ts';
 
 interface Sdk {
   readonly DBOS: Dbos & { registerQueue(name: string, options: object): Promise<unknown> };
   readonly DBOSClient: {
-    create(options: object): Promise<{ enqueue(options: object): Promise<unknown> }>;
+    create(
+      options: object,
+    ): Promise<{ enqueue(options: object, ...input: unknown[]): Promise<unknown> }>;
   };
 }
 
 const SDK = '@dbos-inc/dbos-sdk';
 const queueName = 'jobs';
+
+const LIMITS = {
+  start: { partitionConcurrency: LIMIT },
+  priority: { globalConcurrency: SHARED_LIMIT },
+  // A queue has partitions only with a limit on each. This one is no lower than that of the whole queue.
+  turns: {
+    rateLimit: { limitPerPeriod: CALLS_PER_SECOND, periodSec: 1 },
+    partitionConcurrency: CALLS_PER_SECOND,
+  },
+};
 
 const open: OpenQueue = async (role, url, order) => {
   const { DBOS, DBOSClient } = await peer<Sdk>(SDK);
@@ -27,19 +47,20 @@ const open: OpenQueue = async (role, url, order) => {
           order === 'priority'
             ? { priority: tenant === PAID ? 1 : 2 }
             : { queuePartitionKey: tenant };
-        return client.enqueue({ workflowName: 'job', queueName, workflowID, ...place });
+        const input = order === 'turns' ? [tenant] : [];
+        return client.enqueue({ workflowName: 'job', queueName, workflowID, ...place }, ...input);
       },
     };
   }
 
-  DBOS.registerWorkflow(() => DBOS.runStep(work, { name: 'work' }), { name: 'job' });
+  const job = (tenant: string) =>
+    DBOS.runStep(order === 'turns' ? () => call(tenant) : work, { name: 'work' });
+  DBOS.registerWorkflow(job, { name: 'job' });
   const executorID = `worker-${process.pid}`;
   const quiet = { logLevel: 'error', runAdminServer: false };
   DBOS.setConfig({ name: 'jobs', ...database, executorID, ...quiet });
   await DBOS.launch();
-  const limit =
-    order === 'priority' ? { globalConcurrency: SHARED_LIMIT } : { partitionConcurrency: LIMIT };
-  await DBOS.registerQueue(queueName, { ...limit, minPollingIntervalMs: 50 });
+  await DBOS.registerQueue(queueName, { ...LIMITS[order], minPollingIntervalMs: 50 });
   return { enqueue: () => Promise.reject(new Error('only the web process enqueues')) };
 };
 

@@ -6,6 +6,7 @@ import type { RoundReport } from '../bench.ts';
 import { inFolder } from '../folder.ts';
 import { startPostgres } from '../saga/postgres.ts';
 import { replyOf } from '../saga-orders/deployments.ts';
+import { floodRows } from './flood.ts';
 import {
   BLOCKED,
   type Command,
@@ -28,7 +29,7 @@ const BACKLOG = 10_000;
 /** A multiple of our heartbeat interval. */
 const IDLE_MS = 10_000;
 
-/** Prints one round's report, or with `--costs` the figures that have no peer. */
+/** Prints one round's report, with `--costs` the figures that have no peer, or with `--flood` those of flood.ts. */
 export async function runDeployment(
   about: Omit<RoundReport, 'figures'>,
   open: OpenQueue,
@@ -41,6 +42,15 @@ export async function runDeployment(
     const slow = await measureOn({ workers: 5, stepMs: 400 }, jobRows);
     const name = 'queries per job, with five workers and steps of 400 ms';
     console.log(JSON.stringify({ ...backlog, [name]: slow[ROWS.queries] }));
+  } else if (process.argv.includes('--flood')) {
+    const rows = await measureOn({ workers: 3, stepMs: 0, order: 'turns' }, (processes) =>
+      floodRows({
+        enqueue: (count, tenant) =>
+          ask(processes.at(-1)!, { do: 'enqueue', count, tenants: [tenant] }),
+        calls: async () => (await total(processes)).calls,
+      }),
+    );
+    console.log(JSON.stringify(rows));
   } else {
     const figures = await measureOn({ workers: 2, stepMs: 0 }, jobRows);
     const ranked = await measureOn({ workers: 2, stepMs: 0, order: 'priority' }, jobRows);
@@ -117,8 +127,13 @@ async function backlogRows(processes: readonly ChildProcess[]): Promise<Record<s
 
 async function total(processes: readonly ChildProcess[]): Promise<Omit<Sample, 'heapBytes'>> {
   const samples = await Promise.all(processes.map((each) => ask(each, { do: 'sample' })));
-  const sum = (name: keyof Sample): number => samples.reduce((all, each) => all + each[name], 0);
-  return { steps: sum('steps'), queries: sum('queries') };
+  const sum = (name: 'steps' | 'queries'): number =>
+    samples.reduce((all, each) => all + each[name], 0);
+  return {
+    steps: sum('steps'),
+    queries: sum('queries'),
+    calls: samples.flatMap(({ calls }) => calls),
+  };
 }
 
 function ask(child: ChildProcess, command: Command): Promise<Sample> {

@@ -4,6 +4,7 @@
  * `--costs` counts our queries behind a backlog and with five workers instead. `--paid` times paid
  * jobs behind a backlog (paid.ts), `--listing` times `find` and `watch` (listing.ts), `--throttled`
  * measures a throttle (throttled.ts), and `--backlog` drains `--jobs` sagas in a small heap (backlog.ts).
+ * `--flood` counts how long a small tenant waits behind a large one, here and in DBOS (flood.ts).
  */
 import type { Bench } from '../bench.ts';
 import { runProgram } from '../rounds.ts';
@@ -24,6 +25,15 @@ export const bench: Bench = {
     backlog: measureBacklog,
     costs: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/ours.js`, '--costs'])),
+    async flood({ folder }) {
+      const rows: Record<string, number> = {};
+      for (const [title, program] of Object.entries({ ours: 'ours', DBOS: 'dbos' })) {
+        const output = await runProgram([process.execPath, `${folder}/${program}.js`, '--flood']);
+        for (const [name, figure] of Object.entries<number>(JSON.parse(output)))
+          rows[`${title}: ${name}`] = figure;
+      }
+      return rows;
+    },
     paid: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/paid.js`])),
     throttled: async ({ folder }) =>

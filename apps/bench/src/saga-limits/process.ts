@@ -9,8 +9,16 @@ export interface Queue {
 /** A `web` process lacks the job's code. */
 export type OpenQueue = (role: 'web' | 'worker', url: string, order: Order) => Promise<Queue>;
 
-/** By `priority`, all tenants share one queue of `SHARED_LIMIT` places, and `PAID` goes first. */
-export type Order = 'start' | 'priority';
+/**
+ * By `priority`, all tenants share one queue of `SHARED_LIMIT` places, and `PAID` goes first. In `turns`, they
+ * share `CALLS_PER_SECOND`.
+ */
+export type Order = 'start' | 'priority' | 'turns';
+
+export interface Call {
+  readonly tenant: string;
+  readonly atMs: number;
+}
 
 export type Command =
   | { readonly do: 'enqueue'; readonly count: number; readonly tenants: readonly string[] }
@@ -21,21 +29,30 @@ export interface Sample {
   readonly steps: number;
   readonly queries: number;
   readonly heapBytes: number;
+  /** Empty unless the order is `turns`. */
+  readonly calls: readonly Call[];
 }
 
 export const LIMIT = 2;
 export const SHARED_LIMIT = 6;
+export const CALLS_PER_SECOND = 80;
 export const PAID = 'acme';
 /** The jobs of this tenant wait for a signal that never comes. */
 export const BLOCKED = 'blocked';
 
 let steps = 0;
 let stepMs = 0;
+const calls: Call[] = [];
 
 /** The job's only step. */
 export async function work(): Promise<void> {
   if (stepMs > 0) await sleep(stepMs);
   steps += 1;
+}
+
+/** The only step under the order `turns`. */
+export async function call(tenant: string): Promise<void> {
+  calls.push({ tenant, atMs: Date.now() });
 }
 
 export async function serve(open: OpenQueue): Promise<void> {
@@ -60,7 +77,7 @@ export async function serve(open: OpenQueue): Promise<void> {
     }
     if (command.do === 'collect') globalThis.gc!();
     const heapBytes = process.memoryUsage().heapUsed;
-    process.send!({ steps, queries: queries(), heapBytes } satisfies Sample);
+    process.send!({ steps, queries: queries(), heapBytes, calls } satisfies Sample);
   });
   process.send!('ready');
 }
