@@ -29,7 +29,7 @@ const customers = world.addNode('web', async ({ transport, clock, random }) => {
     await db.propose(['hold', { ...hold, event: 'gig', seats: 1 }]);
     const card = ['good', 'stolen'][n % 3];
     if (!card) return;
-    const run = await sagas.startByName('checkout', hold.id, { hold, card });
+    const run = await sagas.startByName('checkout', hold.id, { hold, card }, { tenant: 'ada' });
     await run.result().catch((error) => assert.equal(error.code, 'SAGA_COMPENSATED'));
   });
   await Promise.all(visits);

@@ -49,7 +49,8 @@ shop.put('/holds/:id', async (request, response) => {
 shop.put('/holds/:id/checkout', async (request, response) => {
   const hold = { account: accountOf(request).id, id: request.params.id };
   const input = { hold, card: `${request.body.card}` };
-  const run = await sagas.startByName('checkout', `${hold.account}/${hold.id}`, input, deadline());
+  const options = { tenant: hold.account, ...deadline() };
+  const run = await sagas.startByName('checkout', `${hold.account}/${hold.id}`, input, options);
   response.send(`${await run.result(deadline())}\n`);
 });
 await serve(Number(process.argv[2]), shop, web);
