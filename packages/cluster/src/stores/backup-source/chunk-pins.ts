@@ -9,13 +9,13 @@
  */
 import { type Kv, KvError, scan } from '@ds/kv';
 import { codeOf } from '../../member/polling.ts';
+import type { StoreHost } from '../host/host.ts';
 import { CHUNK_PINS } from '../keys-and-channels.ts';
-import type { StoreHost } from './host.ts';
 
 /** As long as a replica keeps a snapshot that nobody reads. */
 const LIFETIME_MS = 300_000;
 const RENEWAL_MS = 30_000;
-const decoder = new TextDecoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export class ChunkPin {
   readonly #host: StoreHost;
