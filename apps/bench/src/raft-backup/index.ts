@@ -13,7 +13,12 @@ export const bench: Bench = {
   keepsData: true,
   measures: SIZES_MB.flatMap((size) =>
     Object.entries(UNITS).map(
-      ([name, unit]): Measure => ({ name: `${size} MB: ${name}`, unit, better: 'lower' }),
+      ([name, unit]): Measure => ({
+        name: `${size} MB: ${name}`,
+        unit,
+        better: 'lower',
+        target: /^(backup|restore)/.test(name) ? 'ratio >= 0.8' : undefined,
+      }),
     ),
   ),
 };
