@@ -48,18 +48,6 @@ export const plantedInWebTier: Readonly<Record<string, Patch>> = {
     find: 'await this.#parts.cache.delete(counter);',
     replace: 'void this.#parts.cache.delete(counter).catch(() => {});',
   },
-  'watch: a member answers before it has caught up': [
-    {
-      file: 'packages/raft/src/member/queries/watched-queries.ts',
-      find: 'readIndex(reading.signal).then(onReadIndex, hold.end);',
-      replace: 'onReadIndex();',
-    },
-    {
-      file: 'packages/raft/src/member/queries/watched-queries.ts',
-      find: 'appliedIndex() <= knownIndex',
-      replace: 'appliedIndex() === knownIndex',
-    },
-  ],
   'saga: an order is acknowledged before it is stored': {
     file: 'apps/compose/src/storefront.ts',
     find: "await this.#parts.sagas.startByName('order', id, id);",

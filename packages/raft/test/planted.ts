@@ -12,6 +12,7 @@ import { replay, type ScheduleRun } from './schedules/run-schedule.ts';
 import { findBackupBug, plantedBackups } from './simulation/planted-backups.ts';
 import { findHeartbeatsBug, plantedHeartbeats } from './simulation/planted-heartbeats.ts';
 import { findTablesBug, plantedTables } from './simulation/planted-tables.ts';
+import { findWatchBug, plantedWatches } from './simulation/planted-watches.ts';
 
 type Schedules = typeof import('./schedules/run-schedule.ts');
 const SCHEDULES = new URL('./schedules/run-schedule.ts', import.meta.url);
@@ -78,5 +79,6 @@ export async function run(options: PlantedOptions): Promise<{ bugs: Omit<Caught,
   for (const bug of plantedHeartbeats) bugs.push(await findHeartbeatsBug(bug, options));
   for (const bug of plantedBackups) bugs.push(await findBackupBug(bug, options));
   for (const bug of plantedTables) bugs.push(await findTablesBug(bug, options));
+  for (const bug of plantedWatches) bugs.push(await findWatchBug(bug, options));
   return { bugs };
 }
