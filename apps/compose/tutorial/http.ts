@@ -6,10 +6,11 @@ import express, { type ErrorRequestHandler, type Router } from 'express';
 export const deadline = () => ({ signal: AbortSignal.timeout(30_000) });
 
 /** A field of a form as a number, or else 0, which the rules refuse. */
-export const numberOf = (field: unknown) => Number(field) || 0;
+export const numberOf = (field: unknown) => (Number.isFinite(Number(field)) ? Number(field) : 0);
 
-const answerError: ErrorRequestHandler = (error, _request, response, next) => {
-  if (response.destroyed) return; // the client has gone
+const answerError: ErrorRequestHandler = (error, request, response, next) => {
+  if (request.socket.destroyed) return; // the client has gone
+  if (error.name === 'TimeoutError') return void response.status(503).send('ask-again\n');
   let reason = error.refusalCode;
   if (error.code === 'SAGA_COMPENSATED') reason = error.cause.refusalCode ?? error.cause.message;
   if (error.code === 'SAGA_ID_TAKEN') reason = 'other-card';
@@ -20,6 +21,7 @@ const answerError: ErrorRequestHandler = (error, _request, response, next) => {
 /** Serves until SIGTERM. Then requests get five seconds to end, and the parts five to close. */
 export async function serve(port: number, routes: Router, parts: Pick<CloseStack, 'close'>) {
   const app = express().use(express.urlencoded(), routes, answerError);
+  app.request.body = Object.freeze({}); // for a request without a form
   const server = app.listen(port, '127.0.0.1');
   await once(process, 'SIGTERM');
   setTimeout(() => server.closeAllConnections(), 5_000).unref();

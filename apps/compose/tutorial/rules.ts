@@ -79,6 +79,7 @@ const commands = {
 
 const queries = {
   account: (db: Reader, apiKey: string) => db.accounts.get({ apiKey }),
+  hold: (db: Reader, key: HoldKey) => db.holds.get(key) ?? refuse('not-found'),
   holds: (db: Reader, account: string) => db.holds.find({ account }, { limit: 100 }),
   page(db: Reader, id: string) {
     const { title, price } = eventOf(db, id);

@@ -48,6 +48,8 @@ shop.put('/holds/:id', async (request, response) => {
 });
 shop.put('/holds/:id/checkout', async (request, response) => {
   const hold = { account: accountOf(request).id, id: request.params.id };
+  // An id starts only one saga, so a checkout must not use it up before the hold exists.
+  await db.query(['hold', hold], deadline());
   const input = { hold, card: `${request.body.card}` };
   const options = { tenant: hold.account, ...deadline() };
   const run = await sagas.startByName('checkout', `${hold.account}/${hold.id}`, input, options);

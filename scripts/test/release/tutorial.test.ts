@@ -84,7 +84,17 @@ it('the ticket shop works from its first file to its backup, and keeps its data 
     'Restore a backup': shop(`${hold(2)}\n${hold(3)}\n${hold(4)}`, 'held\nheld\nsold-out'),
     // The holds after the backup are lost, and the earlier checkout is still known.
     'Continue from a survivor': shop(`${hold(4)}\n${pay(1, 'stolen')}`, 'held\nother-card'),
-    'Make one group of two': shop(pay(4, 'good'), 'paid 20'),
+    // A checkout that comes before its hold does not spoil the later one.
+    'Make one group of two': shop(
+      [
+        pay(4, 'good'),
+        pay(5, 'good'),
+        hold(5),
+        pay(5, 'good'),
+        'curl -s -X POST 127.0.0.1:3000/accounts',
+      ].join('\n'),
+      'paid 20\nnot-found\nheld\npaid 20\nbad-email',
+    ),
   });
   await follow('compose', ['compose.md'], runbook);
 });
