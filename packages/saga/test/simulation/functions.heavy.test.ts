@@ -4,7 +4,7 @@ import { type FunctionsRun, runFunctions } from './functions.ts';
 
 simulation(
   'random functions keep their promises under crashes, changed code and concurrent senders',
-  { seeds: 300, minSeeds: 40, evidence },
+  { seeds: 300, minSeeds: 80, evidence },
   (seed) => runFunctions(seed),
 );
 
