@@ -53,7 +53,7 @@ const open: OpenQueue = async (role, url, order) => {
     };
   }
 
-  const job = (tenant: string) =>
+  const job = (tenant = '') =>
     DBOS.runStep(order === 'turns' ? () => call(tenant) : work, { name: 'work' });
   DBOS.registerWorkflow(job, { name: 'job' });
   const executorID = `worker-${process.pid}`;
