@@ -90,8 +90,9 @@ describe('the sources', () => {
     const touching = files
       .filter((name) => name.endsWith('.ts'))
       .filter((name) => {
+        // `builtinModule` returns `undefined` on other hosts.
         const code = readFileSync(`${sources}${name}`, 'utf8').replace(
-          /\/\*[\s\S]*?\*\/|\/\/.*/g,
+          /\/\*[\s\S]*?\*\/|\/\/.*|builtinModule<.*>\('node:\w+'\)/g,
           '',
         );
         return /['"]node:|\bprocess\.|\bBuffer\b|'\.\.?\/(node-|directory-lock)/.test(code);
