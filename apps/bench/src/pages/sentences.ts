@@ -40,6 +40,8 @@ export const SENTENCES: Readonly<Record<string, Sentences>> = {
       'On PostgreSQL, one process completes {ours} sagas of four steps a second, {ratio} times as many as {peer}',
     ],
     weak: {
+      'one process: a lone order, p50':
+        'A saga that runs alone on PostgreSQL takes {ours}, against {theirs} with {peer}',
       'jobs, a third of them with a priority':
         'Under a concurrency limit with priorities, two workers finish {ours} jobs a second, against {theirs} with {peer}',
     },
