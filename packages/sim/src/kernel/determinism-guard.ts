@@ -5,9 +5,9 @@
  * While a world runs, those globals are replaced with guards that throw for node code and pass
  * through for the test and the host. Imports from `node:timers` and similar modules are not
  * detected. Promises, `queueMicrotask` and `process.nextTick` are deterministic between two events
- * and remain allowed.
+ * and remain allowed. So does the console, although a test runner's reads the clock to label its lines.
  *
- * Cost: about 15 property definitions per run of a world, and none per event.
+ * Cost: about 20 property definitions per run of a world, and none per event.
  */
 
 /** The world whose nodes may currently be executing. */
@@ -36,6 +36,17 @@ let active: GuardedHost | undefined;
 let guarding = 0;
 let replaced: Replaced[] = [];
 
+const AS_HOST: ProxyHandler<Callable> = {
+  apply(target, self, args) {
+    const before = enter(undefined);
+    try {
+      return Reflect.apply(target, self, args);
+    } finally {
+      enter(before);
+    }
+  },
+};
+
 /** Sets the world that the guards consult, and returns the previous one. */
 export function enter(guest: GuardedHost | undefined): GuardedHost | undefined {
   const before = active;
@@ -52,6 +63,7 @@ export function guardGlobals(): () => void {
     replace(AbortSignal, 'timeout', 'AbortSignal.timeout');
     replace(Date, 'now', 'Date.now');
     replace(globalThis, 'Date', 'new Date()');
+    for (const name of ['log', 'info', 'warn', 'error', 'debug']) exempt(console, name);
   }
   return () => {
     guarding -= 1;
@@ -76,6 +88,14 @@ function replace(on: object, name: string, what: string): void {
   } else if (typeof value === 'function') {
     Object.defineProperty(on, name, { ...before, value: guardOf(value as Callable, what) });
   }
+}
+
+/** Makes a method count as the host's code, whoever calls it. */
+function exempt(on: object, name: string): void {
+  const before = Object.getOwnPropertyDescriptor(on, name);
+  if (before?.configurable !== true || typeof before.value !== 'function') return;
+  replaced.push({ on, name, before });
+  Object.defineProperty(on, name, { ...before, value: new Proxy(before.value, AS_HOST) });
 }
 
 function guardOf(original: Callable, what: string): object {

@@ -1,5 +1,5 @@
 import { type NodeEnvironment, SimulationError, World, type WorldOptions } from '@ds/sim';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 const uses: Record<string, () => unknown> = {
   setTimeout: () => setTimeout(() => {}, 1),
@@ -125,4 +125,15 @@ describe('the guard does not affect', () => {
     const use = ({ clock }: NodeEnvironment): void => void clock.setTimer(1, () => Date.now());
     expect(await failureOf(use, { allowNondeterminism: true })).toBeUndefined();
   });
+});
+
+it("a node may write to a console that reads the clock, as a test runner's does", async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => void Date.now());
+  onTestFinished(() => warn.mockRestore());
+  const error = await failureOf(() => {
+    console.warn('parked');
+    Math.random();
+  });
+  expect(warn).toHaveBeenCalledWith('parked');
+  expect(error?.message).toContain('used Math.random');
 });
