@@ -54,7 +54,10 @@ async function canary(world: World): Promise<CanaryRun> {
         });
       await step('reserve');
       if (hasPatch && ctx.patched('screen')) await step('screen');
+      await ctx.receive('address');
+      await step('pack');
       await ctx.receive('paid');
+      await step('invoice');
       await Promise.all([step('label', { throttle: carrier }), ctx.sleep(300)]);
       await step('ship', { retry: { attempts: 1 } });
     });
@@ -70,7 +73,7 @@ async function canary(world: World): Promise<CanaryRun> {
       const journal = distant(database.handle, host, () => losesReplies && random() < 0.01);
       const sagas = await openSagas({
         ...{ journal: { ...journal, store: null }, clock, random, onProblem() {} },
-        ...{ leaseMs: LEASE_MS, maxRunning: 2 },
+        ...{ leaseMs: LEASE_MS, maxRunning: id.startsWith('old') ? 2 : 1 },
         sagas: isWorker ? [orderOf(host, !id.startsWith('old'))] : [],
       });
       losesReplies = isWorker;
@@ -80,10 +83,19 @@ async function canary(world: World): Promise<CanaryRun> {
   await world.runUntil(() => nodes.every(({ state }) => state === 'running'), { withinMs: 60_000 });
   const web: Sagas = nodes.at(-1)!.handle;
 
+  // Signals come in bursts, which fill the new workers. So a saga can be stolen after each of them.
+  const startMs = world.now;
+  const burstAt = (atMs: number): Promise<void> =>
+    new Promise((resolve) => {
+      world.after(Math.max(0, startMs + atMs - world.now) + random() * 500, resolve);
+    });
+
   async function serve(id: string): Promise<void> {
     const run = await web.startByName('order', id);
     const ending = run.result().catch((error) => error.code);
-    await new Promise<void>((resolve) => world.after(random() * 6_000, resolve));
+    await burstAt(5_000);
+    await web.signal(id, 'address');
+    await burstAt(10_000);
     await (random() < 0.2 ? web.cancel(id) : web.signal(id, 'paid'));
 
     const code = await ending;
@@ -120,7 +132,7 @@ async function canary(world: World): Promise<CanaryRun> {
   }
 
   // Some runs have no faults, because only there does every takeover show a theft.
-  for (const atMs of random() < 0.3 ? [] : [2_000, 5_000, 8_000]) {
+  for (const atMs of random() < 0.3 ? [] : [2_000, 6_000, 11_000]) {
     world.after(atMs, () => disturb(drawOne(random, ['new', ...WORKERS.slice(1)])));
   }
   let unended = ORDERS;

@@ -71,7 +71,14 @@ async function run(environment: NodeEnvironment, count: Stage['count']): Promise
     };
     const sagas = isWorker ? definitions(billed) : [];
     const index = new SharedIndex(store);
-    return openSagas({ journal: { ...remote, append }, index, sagas, clock, random });
+    return openSagas({
+      journal: { ...remote, append },
+      index,
+      sagas,
+      clock,
+      random,
+      onProblem() {},
+    });
   };
 
   const stage: Stage = {
