@@ -11,4 +11,5 @@ export const ACCEPTED_BREAKS: readonly AcceptedBreak[] = [
     at: /^@ds\/migrate .*(rollback|rollBackSavedDocument)/,
     listedAs: '`rollBackSavedDocument` are gone',
   },
+  { at: /^@ds\/saga RunIndex\.lines\./, listedAs: 'the `lines` of a `RunIndex`' },
 ];
