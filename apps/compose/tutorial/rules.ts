@@ -7,8 +7,8 @@ export const plans = { free: 5, pro: 100_000 };
 export type Account = { id: string; email: string; apiKey: string; plan: keyof typeof plans };
 export type Event = { id: string; title: string; price: number; seats: number; holdMs: number };
 export type HoldKey = { account: string; id: string };
-type Wish = HoldKey & { event: string; seats: number };
-type Hold = Wish & {
+type NewHold = HoldKey & { event: string; seats: number };
+type Hold = NewHold & {
   amount: number;
   state: 'held' | 'paying' | 'sold' | 'released';
   until: number | null;
@@ -51,15 +51,15 @@ const commands = {
     if (event.seats < taken) refuse('seats-taken');
     db.events.put({ ...event, taken });
   },
-  hold(db: Writer, wish: Wish, { now }: CommandContext) {
-    const earlier = db.holds.get({ account: wish.account, id: wish.id });
+  hold(db: Writer, input: NewHold, { now }: CommandContext) {
+    const earlier = db.holds.get({ account: input.account, id: input.id });
     if (earlier) return earlier.state;
-    if (!isCount(wish.seats)) refuse('bad-number');
-    const event = eventOf(db, wish.event);
-    if (event.taken + wish.seats > event.seats) refuse('sold-out');
-    db.events.put({ ...event, taken: event.taken + wish.seats });
-    const amount = wish.seats * event.price;
-    db.holds.put({ ...wish, amount, state: 'held', until: now + event.holdMs });
+    if (!isCount(input.seats)) refuse('bad-number');
+    const event = eventOf(db, input.event);
+    if (event.taken + input.seats > event.seats) refuse('sold-out');
+    db.events.put({ ...event, taken: event.taken + input.seats });
+    const amount = input.seats * event.price;
+    db.holds.put({ ...input, amount, state: 'held', until: now + event.holdMs });
     return 'held';
   },
   /** Stops the hold from expiring while the customer pays. */

@@ -43,8 +43,8 @@ shop.get('/holds', async (request, response) => {
 });
 shop.put('/holds/:id', async (request, response) => {
   const hold = { account: accountOf(request).id, id: request.params.id };
-  const wish = { ...hold, event: `${request.body.event}`, seats: numberOf(request.body.seats) };
-  response.send(`${await db.propose(['hold', wish], deadline())}\n`);
+  const input = { ...hold, event: `${request.body.event}`, seats: numberOf(request.body.seats) };
+  response.send(`${await db.propose(['hold', input], deadline())}\n`);
 });
 shop.put('/holds/:id/checkout', async (request, response) => {
   const hold = { account: accountOf(request).id, id: request.params.id };
