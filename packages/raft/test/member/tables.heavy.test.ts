@@ -1,3 +1,4 @@
+import type { World } from '@ds/sim';
 import {
   type Table,
   type TableOptions,
@@ -221,6 +222,62 @@ it('a failing onExpire backs off, is reported once, and holds up no other record
   expect(problems).toEqual([expect.stringMatching(/\[1\].*: a bug/)]);
   const found = await settle(Promise.all([query(['byId', 1]), query(['byId', 2])]));
   expect(found).toEqual([{ id: 1, until: 1 }, undefined]);
+});
+
+describe('with clocks that differ', () => {
+  const DAY_MS = 86_400_000;
+
+  /** User 1 expires in five seconds, and user 2 in a day. `stored` lists those that are not deleted. */
+  async function expiring() {
+    const running = await group(code({ expires: 'until' }, { onExpire: { users() {} } }));
+    const { world, members, settle } = running;
+    const { propose, query } = members.a!;
+    const now = await settle(propose(['now']));
+    const users = [5_000, DAY_MS].map((ms, at) => ({ id: at + 1, until: now + ms }));
+    await settle(propose(['save', users]));
+    const stored = async () => {
+      const found = await settle(Promise.all([1, 2].map((id) => query(['byId', id]))));
+      return found.flatMap((user) => user?.id ?? []);
+    };
+    const setAhead = (id: string, ms: number) => world.node(id).clock.step(ms);
+    return { ...running, stored, setAhead };
+  }
+
+  it.each([
+    ['before its clock was confirmed', 0],
+    ['after that', 1_000],
+  ])('a leader that is ahead %s deletes nothing early, and says so', async (_, waitMs) => {
+    const { world, problems, stored, setAhead } = await expiring();
+    await world.runFor(waitMs);
+    setAhead('a', 2 * DAY_MS);
+    await world.runFor(1_000);
+    expect(await stored()).toEqual([1, 2]);
+    await world.runFor(5_000);
+    expect(await stored()).toEqual([2]);
+    expect(problems).toEqual(Array(2).fill(expect.stringMatching(/^a: .* 172800 seconds ahead/)));
+  });
+
+  it('a voter that was ahead confirms nothing for a leader that is ahead later', async () => {
+    const { world, stored, setAhead } = await expiring();
+    setAhead('b', 2 * DAY_MS);
+    setAhead('a', 2_000);
+    await world.runFor(1_000);
+    setAhead('b', -2 * DAY_MS);
+    setAhead('a', 2 * DAY_MS);
+    await world.runFor(7_000);
+    expect(await stored()).toEqual([2]);
+  });
+
+  it.each([
+    ['down', (world: World) => world.crash('b')],
+    ['behind', (world: World) => world.node('b').clock.step(-9 * DAY_MS)],
+  ])('records expire when two clocks jump, although the third voter is %s', async (_, fault) => {
+    const { world, stored, setAhead } = await expiring();
+    fault(world);
+    for (const id of ['a', 'c']) setAhead(id, 2 * DAY_MS);
+    await world.runFor(1_000);
+    expect(await stored()).toEqual([]);
+  });
 });
 
 it('records expire while a full disk stops a build, which then resumes', async () => {

@@ -22,9 +22,9 @@ import type { TableSet, TableStep } from '@ds/storage/internal';
 import { messageOf, type RaftError } from '../../errors.ts';
 import { CommandRefusal } from '../../refusal.ts';
 import { CODECS } from '../codec.ts';
-import type { BackgroundParts } from '../service/leader-task.ts';
 import type { MemberMachine } from '../state/member-machine.ts';
 import type { StateOptions } from '../state/member-state.ts';
+import { type ExpiryClockParts, expiryClock } from './expiry-clock.ts';
 import { INDEX_BUILDING } from './index-waits.ts';
 import type { CommandContext, Commands, NamedRules, Queries } from './named-calls.ts';
 
@@ -98,7 +98,7 @@ function refusal(code: string, cause: unknown): CommandRefusal {
   return new CommandRefusal(code, { message: messageOf(cause) });
 }
 
-export interface UpkeepParts extends BackgroundParts {
+export interface UpkeepParts extends ExpiryClockParts {
   readonly machine: MemberMachine;
   /** Through this member's client, which finds the leader and retries without end. */
   readonly propose: (command: Uint8Array, options: { signal: AbortSignal }) => Promise<Uint8Array>;
@@ -109,7 +109,7 @@ export interface UpkeepParts extends BackgroundParts {
  * @throws {StorageError} `STORAGE_FORMAT` if a table is stored under another key than it declares
  */
 export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
-  const { node, machine, clock, stopped: signal, warn } = parts;
+  const { node, machine, stopped: signal, warn } = parts;
   const state = typedReader(machine);
   if (!machine.isRestoring) tables.checkKeys(state);
 
@@ -119,7 +119,7 @@ export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
     return leader !== undefined && members.includes(node.self) && !machine.isRestoring;
   };
   const upkeep = tables.upkeep({
-    ...{ self: node.self, clock, signal, leads, report: warn },
+    ...{ self: node.self, clock: expiryClock(parts), signal, leads, report: warn },
     state: () => (isCurrent() ? state : undefined),
     members: () => node.status().members,
     run: async (step) =>
