@@ -1,5 +1,6 @@
 /** A refusal that a command's caller can tell from a bug, and its encoding for sessions and clients. */
 import { anything, argument, CodedError, checkOptions, jsonText, text, word } from '@ds/internal';
+import { isFinalCode } from './errors.ts';
 
 /** In characters of JSON. A session keeps the data of each refusal until its caller has it. */
 const MAX_DATA_LENGTH = 1_024;
@@ -53,6 +54,11 @@ export class CommandRefusal extends CodedError<'RAFT_REFUSAL'> {
     super('RAFT_REFUSAL', isTooLarge ? message + note : message);
     this.refusalCode = code;
     this.refusalData = isTooLarge ? undefined : json && JSON.parse(json);
+  }
+
+  /** @private As in `RaftError`, because a member's `query` rejects with what the user's function threw. */
+  get isFinalRefusal(): boolean {
+    return isFinalCode(this.refusalCode);
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { RaftError } from '../../src/index.ts';
+import { CommandRefusal, RaftError } from '../../src/index.ts';
 
 it.each([
   ['sold-out', true],
@@ -10,4 +10,6 @@ it.each([
   ['$index-building', false],
 ])('the refusal %s is marked as final for a saga: %s', (refusalCode, isFinal) => {
   expect(new RaftError('RAFT_REFUSED', 'refused', { refusalCode }).isFinalRefusal).toBe(isFinal);
+  // A member's query rejects with the refusal itself.
+  if (refusalCode) expect(new CommandRefusal(refusalCode).isFinalRefusal).toBe(isFinal);
 });
