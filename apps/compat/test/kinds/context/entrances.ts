@@ -16,6 +16,7 @@ import { joinRoom, Rooms } from '@ds/crdt/rooms';
 import { HashRing } from '@ds/hashring';
 import { follow, openJournal } from '@ds/journal';
 import { jsonKv, openKv, update } from '@ds/kv';
+import { openRaftMember } from '@ds/raft';
 import { ConcurrencyLimiter } from '@ds/ratelimit';
 import { shedLoadFetch } from '@ds/ratelimit/http';
 import { Bulkhead, CircuitBreaker, hedge, resilient, retry } from '@ds/resilience';
@@ -230,6 +231,18 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
         member.lead(`lead/${name}`, own),
       ]);
   }),
+  'whileLeading of a Raft member': row(
+    'raft/src/member/api/member.ts',
+    async ({ own, join, disk, clock, random }, { noContext }) => {
+      const ports = { ...disk, transport: join('a'), clock, random, segmentBytes: 2 ** 16 };
+      const group = { members: ['a'], bootstrap: true, initial: {}, commands: { nothing() {} } };
+      const member = own(await openRaftMember({ ...ports, ...group }));
+      return () => {
+        member.whileLeading(noContext);
+        return member.propose(['nothing']);
+      };
+    },
+  ),
   'transaction of a Raft store': row('raft-store/src/handle/api.ts', async (host) => {
     const member = await memberOf(host);
     const store = await member.store('bank', { topology: 'raft' }, { encoding: 'json' });
