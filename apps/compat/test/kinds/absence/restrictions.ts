@@ -158,7 +158,8 @@ export const RESTRICTIONS: Rows = {
     },
     'Sagas.find: saga, state, tenant': async (_, unset) =>
       closedLater(await openMemorySagas({ sagas: [] })).find(unset),
-    'openRaftMember: mayJoin': (_, unset) => openRaftMember({ ...group(), ...MACHINE, ...unset }),
+    'openRaftMember: mayJoin, onExpire': (_, unset) =>
+      openRaftMember({ ...group(), ...MACHINE, ...unset }),
     'openRing: mayJoin': (_, unset) => openRing({ ...group(), ...unset }),
     'serveClients: authorize': async (_, unset) =>
       serveClients({

@@ -8,7 +8,7 @@ import { ExpressStore } from '@ds/ratelimit/http';
 import { NestThrottlerStorage } from '@ds/ratelimit/nestjs';
 import { openMemorySagas, saga } from '@ds/saga';
 import { SpreadCounter } from '@ds/shard';
-import type { Transaction } from '@ds/storage';
+import { type Transaction, table } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openHashStore } from '@ds/storage-hash';
@@ -170,6 +170,16 @@ export const COUNTERS: Rows<Counter> = {
       increment: () => only.propose(undefined),
       read: async () => (await only.query(undefined)).count,
     };
+  },
+  async 'a named command on tables'() {
+    const group = await openMemoryGroup({
+      members: ['a'],
+      tables: { counts: table<{ id: string; n: number }>({ key: 'id', unique: ['n'] }) },
+      commands: { add: ({ counts }) => counts.put({ id: 'a', n: (counts.find()[0]?.n ?? 0) + 1 }) },
+      queries: { count: ({ counts }) => counts.get({ id: 'a' })?.n },
+    });
+    const { propose, query } = closedLater(group).member('a');
+    return { increment: () => propose(['add']), read: () => query(['count']) };
   },
 
   async 'EventStore.execute'() {

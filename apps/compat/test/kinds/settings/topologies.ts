@@ -8,6 +8,7 @@ import { createRaftGroups } from '@ds/raft/kv';
 import { openRaftStore } from '@ds/raft-store';
 import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
 import { openIndexed, openSharded } from '@ds/shard';
+import { table } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openTransactions } from '@ds/txn';
 import type { Host } from './deploys.ts';
@@ -17,6 +18,7 @@ const members = ['a'];
 const CREATED_OTHERWISE = /was created (as|by) /;
 const OTHER_DATA = /the engine holds data of/;
 const OTHER_DEFINITION = /exists with another definition/;
+const USER = { id: 7, email: 'ada@example.com', team: 'core' };
 const BY_CITY = { byCity: { fields: 'city' } };
 
 const kvOf = async ({ own, store, ports }: Host, name?: string) =>
@@ -218,6 +220,25 @@ export const TOPOLOGIES: Entrances = {
         }),
       );
       return { write: () => member.propose(7), read: () => member.propose(0) };
+    },
+  },
+  'tables of a Raft member': {
+    covers: ['openRaftMember'],
+    stored: [USER],
+    kept: [{ unique: ['team'], indexes: [] }, { indexes: ['team', 'email'] }, { expires: 'until' }],
+    refused: [[{ key: 'email' }, /a key cannot change/]],
+    async open({ own, join, disk, ports }, changed) {
+      const member = own(
+        await openRaftMember({
+          ...{ ...ports, ...disk, transport: join('a'), members, bootstrap: true },
+          segmentBytes: 2 ** 16,
+          openStore: openBtreeStore,
+          tables: { users: table<typeof USER>({ key: 'id', indexes: ['team'], ...changed }) },
+          commands: { join: (db) => db.users.put(USER) },
+          queries: { team: (db) => db.users.find({ team: USER.team }) },
+        }),
+      );
+      return { write: () => member.propose(['join']), read: () => member.query(['team']) };
     },
   },
   'Raft store': {

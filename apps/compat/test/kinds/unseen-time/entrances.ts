@@ -13,10 +13,12 @@ import { openGateway } from '@ds/gateway';
 import { HashRing } from '@ds/hashring';
 import { openJournal } from '@ds/journal';
 import { connectJournal, serveJournal } from '@ds/journal/remote';
+import { openMemoryGroup } from '@ds/raft/memory';
 import { Quota } from '@ds/ratelimit';
 import { retry } from '@ds/resilience';
 import { IdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, saga } from '@ds/saga';
+import { table } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { onTestFinished } from 'vitest';
@@ -99,6 +101,25 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
       });
       await cache.fetch('user', () => null);
       return async () => (await cache.fetch('user', () => 1)) === null;
+    },
+  },
+  'a record in a table of a Raft group': {
+    covers: [],
+    async begin(clock) {
+      const opening = openMemoryGroup({
+        clock,
+        members: ['a'],
+        tables: { sessions: table<{ id: number; until: number }>({ key: 'id', expires: 'until' }) },
+        commands: {
+          logIn: (db, _: undefined, { now }) => db.sessions.put({ id: 1, until: now + HOUR_MS }),
+        },
+        queries: { isLoggedIn: (db) => db.sessions.get({ id: 1 }) !== undefined },
+      });
+      const group = await clock.until(opening);
+      closedLater({ close: () => clock.until(group.close()) });
+      const { propose, query } = group.member('a');
+      await clock.until(propose(['logIn']));
+      return () => query(['isLoggedIn']);
     },
   },
   'the TTL of a ClusterCache': {
