@@ -334,24 +334,31 @@ describe('pushed answers', () => {
     expect(holds[0]!.signal.aborted).toBe(true);
   });
 
-  it("cost a client one request for 33 changes, which bounds a slow client's backlog", async () => {
-    const { world, members, connect, settle, until } = await groupWorld();
-    let requests = 0;
-    const { seen } = collect((await connect('web')).watch('x'));
-    await world.runFor(1_000);
+  it.each([
+    ['33 small changes', 0, 2],
+    ['128 KiB of answers', 20_000, 10],
+  ])(
+    "cost a client one request for %s, which bounds a slow client's backlog",
+    async (_, bytes, expected) => {
+      const { world, members, connect, settle, until } = await groupWorld();
+      let requests = 0;
+      const { seen } = collect((await connect('web')).watch('x'));
+      await world.runFor(1_000);
 
-    const count = (operation: unknown): void => {
-      if (Object(operation).facts.self === 'web') requests += 1;
-    };
-    const requested = channel('ds:transport:request');
-    requested.subscribe(count);
-    onTestFinished(() => void requested.unsubscribe(count));
-    for (let x = 1; x <= 70; x += 1) {
-      await settle(members.a!.propose({ x }));
-      await until(() => seen.at(-1) === x, 100);
-    }
-    expect(requests).toBe(2);
-  });
+      const count = (operation: unknown): void => {
+        if (Object(operation).facts.self === 'web') requests += 1;
+      };
+      const requested = channel('ds:transport:request');
+      requested.subscribe(count);
+      onTestFinished(() => void requested.unsubscribe(count));
+      for (let change = 1; change <= 70; change += 1) {
+        const x = `${change}`.padEnd(bytes);
+        await settle(members.a!.propose({ x }));
+        await until(() => seen.at(-1) === x, 100);
+      }
+      expect(requests).toBe(expected);
+    },
+  );
 });
 
 it("a client's watch only moves forward on a network that loses, repeats and reorders", async () => {
