@@ -10,7 +10,6 @@ export const bench: Bench = {
   package: 'raft-tables',
   ours: 'ours',
   peers: ['by-hand'],
-  rounds: 3,
   measures: CALLS.map((name): Measure => ({ name, unit: '/s', better: 'higher' })),
   settings: { records: '1000000' },
   instead: { large: ({ folder, settings }) => measureLarge(folder, Number(settings.records)) },

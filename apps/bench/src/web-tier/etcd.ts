@@ -2,16 +2,8 @@
 import { isSelected, peer, peerVersion } from '../contender.ts';
 import { whenReady } from '../kv/load.ts';
 import { etcdVersion, leaderPort, startEtcd } from '../kv-store/etcd-servers.ts';
-import {
-  type Figures,
-  IDLE_CLIENTS,
-  IDLE_RINGS,
-  IDLE_WEB,
-  idleCores,
-  WATCH_DELAY,
-  WATCHERS,
-  WatchDelay,
-} from './load.ts';
+import { IDLE_CLIENTS, IDLE_RINGS, IDLE_WEB, idleCores } from './load.ts';
+import { measureWatches, type Watchable } from './watches.ts';
 
 interface Watcher {
   on(event: 'put', listener: (record: { value: Buffer }) => void): unknown;
@@ -31,29 +23,23 @@ try {
   const port = await whenReady(servers, () => leaderPort(clients));
   // Without this option, gRPC gives all clients of a process one connection.
   const grpcOptions = { 'grpc.use_local_subchannel_pool': 1 };
-  const connect = (): Client =>
-    stack.adopt(new Etcd3({ hosts: `127.0.0.1:${port}`, grpcOptions }), (etcd) => etcd.close());
-
-  const delay = new WatchDelay();
-  const addWatchers = async (count: number): Promise<void> => {
-    for (let i = 0; i < count; i += 1) {
-      const watcher = await connect().watch().key('setting').create();
-      watcher.on('put', ({ value }) => delay.onValue(Number(value.toString())));
-      stack.defer(() => watcher.cancel());
-    }
+  const connect = (stack: AsyncDisposableStack): Watchable => {
+    const etcd = new Etcd3({ hosts: `127.0.0.1:${port}`, grpcOptions });
+    stack.defer(() => etcd.close());
+    return {
+      write: (value) => etcd.put('setting').value(value).exec(),
+      async watch(onValue) {
+        const watcher = await etcd.watch().key('setting').create();
+        watcher.on('put', ({ value }) => onValue(value.toString()));
+        stack.defer(() => watcher.cancel());
+      },
+    };
   };
 
-  const figures: Figures = {};
-  await addWatchers(WATCHERS);
-  if (isSelected(WATCH_DELAY)) {
-    const writer = connect();
-    figures[WATCH_DELAY] = await delay.medianMs((value) =>
-      writer.put('setting').value(`${value}`).exec(),
-    );
-  }
+  const figures = await measureWatches(connect);
   if (isSelected(IDLE_RINGS, IDLE_WEB)) {
     // A watch is the nearest that etcd has to either kind of client.
-    await addWatchers(IDLE_CLIENTS - WATCHERS);
+    for (let i = 0; i < IDLE_CLIENTS; i += 1) await connect(stack).watch(() => {});
     const cores = await idleCores(servers, { warmUpMs: 500, measureMs: 3_000 });
     Object.assign(figures, { [IDLE_RINGS]: cores, [IDLE_WEB]: cores });
   }

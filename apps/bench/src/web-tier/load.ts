@@ -1,24 +1,18 @@
 /** The workloads. All clients run in the contender's process, each on connections of its own. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { median } from '../comparison.ts';
 import { isSelected } from '../contender.ts';
 import type { Servers } from '../kv-store/servers.ts';
 import { perSecond } from '../timing.ts';
 
-export const WATCHERS = 100;
 export const IDLE_CLIENTS = 200;
 
 export const ONE_READER = 'cached reads, 1 caller';
 export const MANY_READERS = 'cached reads, 64 callers';
-export const WATCH_DELAY = 'write to 100 watchers';
 export const IDLE_RINGS = 'idle nodes with 200 ring clients';
 export const IDLE_WEB = 'idle nodes with 200 rings, caches and watches';
 
 /** Few enough for a web process to hold them all. */
 export const KEYS: readonly string[] = Array.from({ length: 1_000 }, (_, i) => `user:${i}`);
-
-const WARM_UP_WRITES = 200;
-const MEASURED_WRITES = 50;
 
 export type Figures = Record<string, number>;
 
@@ -43,36 +37,6 @@ export async function measureReads(
     figures[name] = await perSecond(callers, 700, readNext);
   }
   return figures;
-}
-
-/** Measures the time from the start of a write until the last watcher has its value. */
-export class WatchDelay {
-  #expected = 0;
-  #missing = 0;
-  #allHaveSeen = (): void => {};
-
-  /** Each watcher calls it with each value. */
-  readonly onValue = (value: number): void => {
-    if (value === this.#expected && --this.#missing === 0) this.#allHaveSeen();
-  };
-
-  async medianMs(write: (value: number) => Promise<unknown>): Promise<number> {
-    const delaysMs: number[] = [];
-    for (let value = 1; value <= WARM_UP_WRITES + MEASURED_WRITES; value += 1) {
-      const { promise: seen, resolve } = Promise.withResolvers<number>();
-      this.#expected = value;
-      this.#missing = WATCHERS;
-      this.#allHaveSeen = () => resolve(performance.now());
-
-      const startMs = performance.now();
-      const [endMs] = await Promise.all([seen, write(value)]);
-      if (value <= WARM_UP_WRITES) continue;
-      delaysMs.push(endMs - startMs);
-      // Each measured write meets a quiet system, as a changed setting does.
-      await sleep(10);
-    }
-    return median(delaysMs);
-  }
 }
 
 export interface IdleTimes {

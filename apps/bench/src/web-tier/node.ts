@@ -22,8 +22,8 @@ new ClusterCache({ name: 'users', transport, view: ring.view, maxEntries: 10_000
 await openRaftMember({
   ring,
   directory: `${directory}/settings`,
-  initial: { value: 0 },
-  execute: (state, value: number) => void (state.value = value),
+  initial: { value: '' },
+  execute: (state, value: string) => void (state.value = value),
   query: (state) => state.value,
 });
 const journal = await openRaftJournal({

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ClusterCache } from '@ds/cache/cluster';
 import { freePorts } from '@ds/demo';
-import { connectRaftGroup, type RaftCalls } from '@ds/raft';
+import { connectRaftGroup, type RaftCalls, type RaftGroupClient } from '@ds/raft';
 import { connectRaftJournal } from '@ds/raft/journal';
 import { connectRing, type RingClient } from '@ds/raft/ring';
 import { openSagas } from '@ds/saga';
@@ -24,12 +24,10 @@ import {
   MANY_READERS,
   measureReads,
   ONE_READER,
-  WATCH_DELAY,
-  WATCHERS,
-  WatchDelay,
 } from './load.ts';
+import { measureWatches, type Watchable } from './watches.ts';
 
-type Settings = RaftCalls<number, void, void, number>;
+type Settings = RaftCalls<string, void, void, string>;
 
 const NODE = fileURLToPath(new URL('node.js', import.meta.url));
 const ports = await freePorts(3);
@@ -48,7 +46,7 @@ servers.start(
 try {
   const figures = {
     ...(isSelected(ONE_READER, MANY_READERS) && (await cachedReads())),
-    ...(isSelected(WATCH_DELAY) && (await watchDelay())),
+    ...(await measureWatches(connect)),
     ...(isSelected(IDLE_RINGS, IDLE_WEB) && (await idle())),
   };
   const configuration = '3 processes, WebSockets without TLS, fsync on';
@@ -68,13 +66,19 @@ function openCache(transport: Transport, { view }: RingClient): ClusterCache<{ k
   return new ClusterCache({ name: 'users', transport, view, maxEntries: 10_000 });
 }
 
+function connectSettings(
+  stack: AsyncDisposableStack,
+  transport: Transport,
+): RaftGroupClient<Settings> {
+  return stack.use(connectRaftGroup<Settings>({ members, transport }));
+}
+
 /** Resolves once the watch has its first answer. It ends with the stack. */
 async function watch(
   stack: AsyncDisposableStack,
-  transport: Transport,
-  onValue: (value: number) => void,
+  group: RaftGroupClient<Settings>,
+  onValue: (value: string) => void,
 ): Promise<void> {
-  const group = stack.use(connectRaftGroup<Settings>({ members, transport }));
   const { promise: hasBegun, resolve } = Promise.withResolvers<void>();
   void (async () => {
     for await (const value of group.watch()) {
@@ -99,16 +103,9 @@ async function cachedReads(): Promise<Figures> {
   return await measureReads(read);
 }
 
-async function watchDelay(): Promise<Figures> {
-  await using stack = new AsyncDisposableStack();
-  const delay = new WatchDelay();
-  const writer = stack.use(
-    connectRaftGroup<Settings>({ members, transport: await openTransport(stack) }),
-  );
-  await writer.propose(0);
-  for (let i = 0; i < WATCHERS; i += 1)
-    await watch(stack, await openTransport(stack), delay.onValue);
-  return { [WATCH_DELAY]: await delay.medianMs(writer.propose) };
+async function connect(stack: AsyncDisposableStack): Promise<Watchable> {
+  const group = connectSettings(stack, await openTransport(stack));
+  return { write: group.propose, watch: (onValue) => watch(stack, group, onValue) };
 }
 
 /** The clients start one after another, so that their timers do not fire together. */
@@ -127,7 +124,7 @@ async function idle(): Promise<Figures> {
 
   for (const [transport, ring] of clients) {
     stack.use(openCache(transport, ring));
-    await watch(stack, transport, () => {});
+    await watch(stack, connectSettings(stack, transport), () => {});
     const journal = stack.use(connectRaftJournal({ members, transport, name: 'orders' }));
     stack.use(await openSagas({ journal, sagas: [] }));
   }
