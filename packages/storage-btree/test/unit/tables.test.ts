@@ -71,7 +71,7 @@ sweepValidation(
         find: {
           args: () => [
             { team: 'x', until: { gt: 1 } },
-            { limit: 2, reverse: true, after: { id: 1 } },
+            { orderBy: 'until', limit: 2, reverse: true, after: { id: 1 } },
           ],
           anyKey: ['1.after'],
         },
@@ -88,7 +88,9 @@ describe('a mistake is refused with its remedy', () => {
     expect(() => get({ email: undefined as never })).toThrow('got { email: undefined }');
     expect(() => get({ email: { gt: '' } as never })).toThrow(/must be a string/);
     expect(() => find({ team: undefined as never })).toThrow('users.team is undefined');
-    expect(() => find({ until: { gt: undefined as never } })).toThrow(/must not be empty/);
+    const noBound = { until: { gt: undefined as never } };
+    expect(() => find(noBound, { orderBy: 'until' })).toThrow(/must not be empty/);
+    expect(() => find({ email: { gte: '' } })).toThrow('for bounds, name the field in orderBy');
     expect(() => find(undefined)).toThrow('the condition must be an object');
     expect(() => find({ team: 'x' })).toThrow('needs the index [team]; to use [team, until], name');
     await expect(put({ email: 'a' } as User)).rejects.toThrow('users.id is in the key');

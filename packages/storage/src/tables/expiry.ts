@@ -97,8 +97,9 @@ export class Expiry {
   }
 
   #find(bounds: Between<Scalar>, after: Row | undefined, limit: number): Row[] {
-    const where = { [this.#table.expires!]: bounds };
-    return this.#view()?.find(where, { after: after as never, limit }) ?? [];
+    const orderBy = this.#table.expires!;
+    const options = { orderBy, after: after as never, limit };
+    return this.#view()?.find({ [orderBy]: bounds }, options) ?? [];
   }
 
   /** A view that shows expired records. */

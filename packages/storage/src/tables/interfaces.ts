@@ -6,7 +6,7 @@ export type Between<Value> = {
   readonly [Side in 'gt' | 'gte' | 'lt' | 'lte']?: NonNullable<Value>;
 };
 
-/** The values of some fields, and bounds on at most one more. */
+/** The values of some fields, and bounds on the one that `orderBy` names. */
 export type Where<Row> = { readonly [Name in Field<Row>]?: Row[Name] | null | Between<Row[Name]> };
 
 /** The values of the fields of the key, or of a unique index. */
@@ -14,7 +14,7 @@ export type Identity<Row> = { readonly [Name in Field<Row>]?: Row[Name] };
 
 /** The options of `find`. */
 export interface FindOptions<Row> {
-  /** Records are sorted by this field, and then by key. @default the field with bounds, if any */
+  /** Records are sorted by this field, and then by key. Only it can have bounds. @default the key */
   readonly orderBy?: Field<Row> | undefined;
   /** From the last record to the first. @default false */
   readonly reverse?: boolean | undefined;

@@ -44,7 +44,6 @@ export function planQuery(
   if (after !== undefined && after !== null) argument('find: after', after, plainObject);
 
   const equal: string[] = [];
-  let sorted = orderBy;
   let bounds: Between<Scalar> | undefined;
   for (const field of Object.keys(where)) {
     const value = where[field];
@@ -52,15 +51,16 @@ export function planQuery(
       throw new TypeError(`find: ${tableName}.${field} is undefined; pass null, or leave it out`);
     }
     if (typeof value !== 'object' || value === null) equal.push(field);
-    else if ((sorted ??= field) === field) bounds = checkBounds(tableName, field, value);
+    else if (field === orderBy) bounds = checkBounds(tableName, field, value);
     else {
+      // Otherwise `{ gte: '' }` in a request's JSON would match everybody's token.
       throw new TypeError(
-        `find: only the field of the order, ${sorted}, can have bounds, but ${field} has some`,
+        `find: ${tableName}.${field} must be a string, a number, a boolean or null, got an object; for bounds, name the field in orderBy`,
       );
     }
   }
 
-  const wanted = sorted === undefined || equal.includes(sorted) ? equal : [...equal, sorted];
+  const wanted = orderBy === undefined || equal.includes(orderBy) ? equal : [...equal, orderBy];
   const beginsAsWanted = (fields: readonly string[]): boolean =>
     wanted.every((field, at) =>
       at < equal.length ? equal.includes(fields[at]!) : fields[at] === field,
