@@ -121,6 +121,26 @@ describe('a mistake is refused with its remedy', () => {
   });
 });
 
+it.each([false, true])('a cursor needs its key and the order (reverse: %s)', async (reverse) => {
+  const posts = table<User>({ key: 'id', indexes: ['team', 'until', ['team', 'until']] });
+  await using db = await place().open({ tables: { posts } });
+  for (const id of [1, 2, 3]) await db.posts.put({ id, team: 'x', until: 10 * id });
+  const next = reverse ? [1] : [3];
+  const page = (where: Partial<User>, after: User, orderBy?: 'until') =>
+    idsOf(db.posts.find(where, { orderBy, reverse, after }));
+  expect(page({ team: 'x' }, { id: 2 })).toEqual(next);
+  expect(page({ team: 'x' }, { id: 2, until: 20 }, 'until')).toEqual(next);
+  // The caller has changed the record of the previous page.
+  expect(page({ team: 'x' }, { id: 2, team: 'y', until: 20 }, 'until')).toEqual(next);
+  expect(() => page({ team: 'x' }, { id: 2 }, 'until')).toThrow('after lacks until');
+  expect(() => page({}, { id: 2 }, 'until')).toThrow('after lacks until');
+
+  await db.posts.put({ id: 4 });
+  const afterNull = reverse ? [] : [1, 2, 3];
+  expect(page({}, { id: 4 }, 'until')).toEqual(afterNull);
+  expect(page({}, { id: 5, email: 'deleted' }, 'until')).toEqual(reverse ? [4] : afterNull);
+});
+
 it('tables share a store with its other keys, whatever its types', async () => {
   const fileSystem = new MemoryFileSystem();
   const store = await openLsm<User, ['user', number]>('d', { fileSystem });

@@ -20,7 +20,7 @@ export interface FindOptions<Row> {
   readonly reverse?: boolean | undefined;
   /** The most records to return. @default no limit */
   readonly limit?: number | undefined;
-  /** The last record of the previous page. It need not exist any more. */
+  /** The previous page's last record, or its key and its field of `orderBy`. It need not exist any more. */
   readonly after?: Identity<Row> | null | undefined;
 }
 

@@ -21,7 +21,10 @@ export interface Query {
   readonly bounds: Between<Scalar> | undefined;
   readonly reverse: boolean;
   readonly limit: number | undefined;
+  /** With the values of `where`, which the caller's cursor may lack or have changed. */
   readonly after: Row | undefined;
+  /** The field of the order, if the cursor adds nothing but its key to those values. */
+  readonly missingInCursor: string | undefined;
 }
 
 const OPTIONS = {
@@ -72,7 +75,15 @@ export function planQuery(
   }
 
   const values = valuesOf(tableName, where, (index?.fields ?? key).slice(0, equal.length));
-  return { index, values, bounds, reverse, limit, after: after ?? undefined };
+  let cursor: Row | undefined;
+  let missingInCursor: string | undefined;
+  if (after) {
+    cursor = { ...after, ...Object.fromEntries(equal.map((field) => [field, where[field]])) };
+    const isImplied = (field: string): boolean => key.includes(field) || equal.includes(field);
+    if (orderBy && !isImplied(orderBy) && Object.keys(after).every(isImplied))
+      missingInCursor = orderBy;
+  }
+  return { index, values, bounds, reverse, limit, after: cursor, missingInCursor };
 }
 
 function checkBounds(table: string, field: string, given: object): Between<Scalar> {
