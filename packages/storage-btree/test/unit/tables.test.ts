@@ -259,6 +259,25 @@ describe('expiry', () => {
     expect(problems).toEqual([expect.stringContaining('with a later until')]);
   });
 
+  it('never deletes a record without the handler that its table has had', async () => {
+    const { open, clock } = place();
+    const expired: number[] = [];
+    const onExpire = { users: (_: unknown, { id }: User) => void expired.push(id) };
+    const first = await open({ tables: { users }, onExpire });
+    await first.users.put({ id: 1, until: 100 });
+    await first.close();
+    clock.advance(100);
+
+    await expect(open({ tables: { users } })).rejects.toThrow('onExpire has none');
+    await close(await open({ tables: { other: plain } }));
+    await expect(open({ tables: { users } })).rejects.toThrow('onExpire has none');
+    await close(await open({ tables: { users }, onExpire }));
+    expect(expired).toEqual([1]);
+
+    await close(await open({ tables: { users: plain } }));
+    await close(await open({ tables: { users } }));
+  });
+
   it('reports older records whose time is text', async () => {
     const { open, fill, problems } = place();
     await fill(2, () => ({ until: '2020-01-01' }));
