@@ -15,7 +15,7 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 // @boundaries-ignore tables have one implementation for both engines
 import { openLsm } from '../../../storage-lsm/src/index.ts';
-import { openBtree } from '../../src/index.ts';
+import { openBtree, type TypedBtree } from '../../src/index.ts';
 
 type User = { id: number; email?: string; team?: string; until?: number | null };
 
@@ -154,6 +154,39 @@ it('tables share a store with its other keys, whatever its types', async () => {
   // @ts-expect-error a time is a number
   table<User>({ key: 'id', expires: 'email' });
 });
+
+it.each(['json', 'msgpack'] as const)(
+  'a range of %s with only an upper bound leaves out the tables, also before they are opened',
+  async (encoding) => {
+    const options = { fileSystem: new MemoryFileSystem(), encoding };
+    const old = { lt: 150 };
+    const check = async (store: TypedBtree): Promise<void> => {
+      for (const remove of [
+        () => store.deleteRange(old),
+        () => store.write([{ type: 'deleteRange', lte: 100 }]),
+        () => store.transact((tx) => tx.deleteRange(old)),
+      ]) {
+        await store.put(100, 'old');
+        using snapshot = store.snapshot();
+        expect([...store.keys(old), ...snapshot.keys(old)]).toEqual([100, 100]);
+        await remove();
+        expect([store.countRange(old), store.countRange()]).toEqual([0, 3]);
+      }
+    };
+
+    const store = await openBtree('d', options);
+    const db = await openTables(store, { tables: { plain } });
+    await db.plain.put({ id: 1 });
+    await check(store);
+    await db.close();
+    await using again = await openBtree('d', options);
+    await check(again);
+
+    await using withoutTables = await openBtree('e', options);
+    await withoutTables.put([null, 'own'], 1);
+    expect(withoutTables.countRange(old)).toBe(1);
+  },
+);
 
 it('tables and fields may have the names of inherited properties', async () => {
   const odd = table<Record<string, string>>({ key: 'toString', indexes: ['constructor'] });

@@ -13,12 +13,12 @@
  */
 import { StorageError } from '../errors.ts';
 import type { TypedReader } from '../typed/reader.ts';
+import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
 import type { Scalar } from './definition.ts';
 
 const FORMAT = 1;
 /** The number under which the records lie, as if they were an index. */
 export const RECORDS = 0;
-export const DECLARATIONS_KEY: readonly Scalar[] = [null, ''];
 
 /** A unique index has other entries than a plain one, so the two are different indexes. */
 export interface IndexDefinition {

@@ -7,10 +7,10 @@
  */
 import { arrayOf, flag, isPlainObject, messageOf, name, requireSync, text } from '@ds/internal';
 import type { TypedTransaction } from '../typed/reader.ts';
+import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
 import { IndexEntries } from './entries.ts';
 import { keyOf, type Parts, type Row, valuesOf } from './fields.ts';
 import {
-  DECLARATIONS_KEY,
   type DeclaredTable,
   RECORDS,
   readDeclarations,

@@ -45,6 +45,7 @@ export class TableSet {
     now: number,
     onUnfinished?: (error: StorageError) => void,
   ): Record<string, TableView> {
+    store.markTables();
     const views: Record<string, TableView> = {};
     for (const [name, table] of this.tables) {
       const options = { now: this.hidesExpired(name) ? () => now : undefined, onUnfinished };
