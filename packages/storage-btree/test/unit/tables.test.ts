@@ -210,6 +210,25 @@ it('the tables are empty and usable after their store is cleared', async () => {
   expect(db.users.get({ email: 'a' })?.id).toBe(5);
 });
 
+it.each(['lost', 'replaced by an older one'])(
+  'a table whose layout a salvage has %s keeps its records, and gets new indexes',
+  async (fate) => {
+    const { engine, open, fill, clock } = place();
+    await fill(3, (id) => ({ email: `${id}` }));
+    const store = await engine();
+    const older = store.get([null, 'users']);
+    const db = await openTables(store, { tables: { users }, clock });
+    await (fate === 'lost' ? store.delete([null, 'users']) : store.put([null, 'users'], older));
+    await store.delete([null, 'users', 0, 0]);
+    await db.close();
+
+    await using again = await open({ tables: { users } });
+    expect(idsOf(again.users.find({}, { orderBy: 'email' }))).toEqual([1, 2]);
+    await again.users.put({ id: 5, email: '0' });
+    await expect(again.users.put({ id: 6, email: '1' })).rejects.toThrow(/another record/);
+  },
+);
+
 describe('a build', () => {
   it('reports the keys of the first hundred duplicates, and counts the rest', async () => {
     const { open, fill, problems } = place();

@@ -11,7 +11,7 @@
  * layout in turn follows the declarations of all processes. So versions of a program that declare
  * different indexes can share a table, and a deploy can pause or roll back at any point.
  */
-import { StorageError } from '../errors.ts';
+import { isDamage, StorageError } from '../errors.ts';
 import type { TypedReader } from '../typed/reader.ts';
 import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
 import type { Scalar } from './definition.ts';
@@ -94,6 +94,31 @@ function readVersioned<T extends { format: number }>(
 export function firstLayout(key: readonly string[], wanted: readonly IndexDefinition[]): Layout {
   const indexes = wanted.map((index, at) => ({ ...index, number: at + 1 }));
   return { format: FORMAT, key, indexes, dropped: [], lastNumber: indexes.length };
+}
+
+/**
+ * A salvage can lose a table's layout, or bring back an older one. The table then has keys with a number
+ * that its layout has not reached. Returns a layout that keeps the records and drops every index, or
+ * `undefined` if there are no such keys.
+ */
+export function repairedLayout(
+  store: TypedReader,
+  table: string,
+  key: readonly string[],
+): Layout | undefined {
+  const gte = [null, table, (readLayout(store, table)?.lastNumber ?? -1) + 1];
+  let lastNumber: unknown;
+  try {
+    const [last = []] = store.keys({ prefix: [null, table], gte, reverse: true, limit: 1 });
+    // A shorter key is neither a record nor an entry.
+    if ((last as Scalar[]).length > gte.length) lastNumber = (last as Scalar[])[2];
+  } catch (error) {
+    // A corrupt block fails the calls that need it, and must not keep the others from the table.
+    if (!isDamage(error)) throw error;
+  }
+  if (typeof lastNumber !== 'number') return undefined;
+  const dropped = Array.from({ length: lastNumber }, (_, at) => at + 1);
+  return { format: FORMAT, key, indexes: [], dropped, lastNumber };
 }
 
 /**
