@@ -22,6 +22,7 @@ import { shedLoadFetch } from '@ds/ratelimit/http';
 import { Bulkhead, CircuitBreaker, hedge, resilient, retry } from '@ds/resilience';
 import { IdempotentCalls, SharedIdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, saga } from '@ds/saga';
+import { openTables, table, typedStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { Requests } from '@ds/transport';
 import { openThreadTransport, ThreadRelay } from '@ds/transport/threads';
@@ -375,6 +376,22 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
     return (name) => channel.send('a', name);
   }),
 
+  'transact and onExpire of tables': row(
+    'storage/src/tables/open-tables.ts',
+    async ({ own, disk, clock }, { noContext }) => {
+      const tables = {
+        holds: table<{ id: string; until: number }>({ key: 'id', expires: 'until' }),
+      };
+      const store = typedStore(await openBtreeStore(disk));
+      const db = own(await openTables(store, { tables, onExpire: { holds: noContext }, clock }));
+      return (id, probe) =>
+        db.transact(({ holds }) => {
+          probe();
+          holds.put({ id, until: 0 });
+        });
+    },
+  ),
+
   'run of transactions on a store': transactionRow(async ({ store, clock, random }) =>
     openTransactions({ store: await store(), encoding: 'json', clock, random }),
   ),
@@ -391,7 +408,6 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
 
 /** The other public files that match the pattern of a callback, each with the reason why it needs no row. */
 export const WITHOUT_A_ROW: Readonly<Record<string, string>> = {
-  'storage/src/tables/open-tables.ts': 'it calls transact of its engine',
   'storage/src/typed/store.ts': 'it calls transact of its engine',
   'storage/src/typed/transaction.ts': 'it calls transact of its engine',
   'storage-btree/src/typed.ts': 'it calls transact of its engine',
