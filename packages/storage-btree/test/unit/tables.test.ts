@@ -44,6 +44,16 @@ function place(fileSystem: FileSystem = new MemoryFileSystem()) {
   return { clock, problems, engine, open, fill };
 }
 
+/** Calls `listener` as soon as a transaction's writes are visible. */
+function onEachStep(store: TypedBtree, listener: () => unknown): void {
+  const { transact } = store;
+  store.transact = ((...given: Parameters<typeof transact>) => {
+    const committed = transact.apply(store, given);
+    listener();
+    return committed;
+  }) as typeof transact;
+}
+
 const newTables = () => place().open({ tables: { users } });
 const close = (db: { close(): Promise<void> }) => db.close();
 let swept: Awaited<ReturnType<typeof newTables>>;
@@ -246,13 +256,14 @@ describe('a build', () => {
     const { engine, fill } = place();
     await fill(700, () => ({ team: 'x' }));
     const store = await engine();
-    const records = (): number => store.countRange({ prefix: [null, 'users', 1] });
+    let records = 0;
+    onEachStep(store, () => (records = store.countRange({ prefix: [null, 'users', 1] })));
     const problems: string[] = [];
     await using _ = await openTables(store, {
       tables: { users: table<User>({ key: 'id', indexes: ['team'] }) },
       clock: {
         now: () => 0,
-        monotonic: () => 40 * records(),
+        monotonic: () => 40 * records,
         setTimer: (delayMs, fire) => systemClock.setTimer(delayMs, fire),
       },
       onProblem: (text) => problems.push(text.replace(/.* is /, '')),
@@ -274,6 +285,25 @@ describe('a build', () => {
     await clock.run(500);
     expect(db.users.get({ email: '2' })?.id).toBe(2);
   });
+});
+
+it('a step of a build or of an expiry takes few records if each is slow to read', async () => {
+  const { engine, fill } = place();
+  await fill(50, () => ({ until: 0 }));
+  const store = await engine();
+  const sizes = [50];
+  onEachStep(store, () => sizes.push(store.countRange({ gte: [null, 'users', 0] })));
+  let nowMs = 0;
+  const { setTimer } = systemClock;
+  await using db = await openTables(store, {
+    tables: { users: table<User>({ key: 'id', expires: 'until' }) },
+    clock: { now: () => 0, monotonic: () => (nowMs += 1), setTimer },
+  });
+  const changes = sizes.slice(1).map((size, at) => size - sizes[at]!);
+  expect([Math.max(...sizes), sizes.at(-1)]).toEqual([100, 0]);
+  // An expiry deletes a record and its entry.
+  expect([Math.max(...changes), Math.min(...changes)]).toEqual([5, -10]);
+  expect(db.users.find()).toEqual([]);
 });
 
 describe('expiry', () => {

@@ -11,7 +11,7 @@ import type { Scalar, Table } from './definition.ts';
 import { keyOf, type Row } from './fields.ts';
 import type { Between } from './interfaces.ts';
 import { areEqual } from './layout.ts';
-import { SLICE } from './steps.ts';
+import { SLICE, sliceTimer } from './steps.ts';
 import type { Task, TaskParts } from './upkeep.ts';
 import { TableView } from './view.ts';
 
@@ -102,10 +102,11 @@ export class Expiry {
     return this.#view()?.find({ [orderBy]: bounds }, options) ?? [];
   }
 
-  /** A view that shows expired records. */
+  /** A view that shows expired records, and finds as many as it can decode in one time slice. */
   #view(): TableView | undefined {
     const store = this.#parts.state();
-    return store && new TableView(store, this.#name, this.#table);
+    const hasTime = sliceTimer(this.#parts.clock);
+    return store && new TableView(store, this.#name, this.#table, { hasTime });
   }
 
   #show(record: Row): string {

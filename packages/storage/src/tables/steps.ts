@@ -5,6 +5,7 @@
  * A step and its result are JSON, so a Raft member proposes it like any command. It checks its own
  * condition again, so it may be late, repeated or lost, and a crash between two steps loses nothing.
  */
+import type { Clock } from '@ds/clock';
 import { arrayOf, flag, isPlainObject, messageOf, name, requireSync, text } from '@ds/internal';
 import type { TypedTransaction } from '../typed/reader.ts';
 import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
@@ -28,8 +29,8 @@ export type TableStep =
   | readonly [kind: 'expire', table: string, keys: readonly Row[]];
 
 export interface StepContext {
-  /** The time by which records expire. */
-  readonly now: number;
+  /** Decides which records have expired, and when a step has taken long enough. */
+  readonly clock: Clock;
   /** The names of all processes that hold this state. */
   readonly members: () => readonly string[];
 }
@@ -45,6 +46,14 @@ export interface BuildResult {
 
 /** The most records or entries of one step. With the longest keys, they still fit a Raft log's entry. */
 export const SLICE = 128;
+/** Large records end a slice earlier. A leader that decoded 128 of them could miss its heartbeats. */
+export const TIME_SLICE_MS = 5;
+
+/** Returns a function that says whether a slice which begins now may take another record. */
+export function sliceTimer(clock: Clock): () => boolean {
+  const endMs = clock.monotonic() + TIME_SLICE_MS;
+  return () => clock.monotonic() < endMs;
+}
 
 /** @throws {TypeError} if `step` is none, as any client of a Raft group can propose it */
 export function runStep(
@@ -54,10 +63,10 @@ export function runStep(
   context: StepContext,
 ): BuildResult | boolean | null {
   if (!isStep(step)) throw new TypeError('this is no step of the upkeep of tables');
-  if (step[0] === 'build') return build(store, step[1], step[2]);
+  if (step[0] === 'build') return build(store, step[1], step[2], sliceTimer(context.clock));
   if (step[0] === 'drop') return drop(store, step[1]);
   if (step[0] === 'declare') declare(store, step[1], step[2], context.members());
-  else if (step[0] === 'expire') expire(set, store, step[1], step[2], context.now);
+  else if (step[0] === 'expire') expire(set, store, step[1], step[2], context.clock.now());
   else reconcile(store, step[1], context.members());
   return null;
 }
@@ -84,7 +93,12 @@ function reconcile(store: TypedTransaction, table: string, members: readonly str
 }
 
 /** Adds the next records to an unfinished index. */
-function build(store: TypedTransaction, table: string, number: number): BuildResult | null {
+function build(
+  store: TypedTransaction,
+  table: string,
+  number: number,
+  hasTime: () => boolean,
+): BuildResult | null {
   const layout = readLayout(store, table);
   const index = layout?.indexes.find((each) => each.number === number);
   if (layout === undefined || index?.build === undefined) return null;
@@ -93,6 +107,7 @@ function build(store: TypedTransaction, table: string, number: number): BuildRes
   const duplicates: [Parts, Parts][] = [];
   const prefix = [null, table, RECORDS];
   let { lastKey, records } = index.build;
+  let isComplete = true;
   for (const { value } of store.range({ prefix, gt: [...prefix, ...lastKey], limit: SLICE })) {
     lastKey = keyOf(table, value as Row, layout.key);
     records += 1;
@@ -102,9 +117,10 @@ function build(store: TypedTransaction, table: string, number: number): BuildRes
     } catch (cause) {
       throw new Error(`at the record ${JSON.stringify(lastKey)}: ${messageOf(cause)}`, { cause });
     }
+    isComplete = records - index.build.records < SLICE && hasTime();
+    if (!isComplete) break;
   }
 
-  const isComplete = records - index.build.records < SLICE;
   const { build: _, ...complete } = index;
   const next = isComplete ? complete : { ...complete, build: { lastKey, records } };
   const indexes = layout.indexes.map((each) => (each === index ? next : each));

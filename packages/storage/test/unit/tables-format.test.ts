@@ -1,5 +1,6 @@
 /** The stored format of tables, and the layouts of several members, without an engine. */
 import { readFileSync } from 'node:fs';
+import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import {
   type Key,
@@ -34,7 +35,8 @@ function stateOf(entries: Entries = []) {
   for (const [key, value] of entries) store.put(key, value);
   const as = (tables: Tables, self: string, members = [self]) => {
     const set = tableSetOf('test', { tables });
-    const run = (step: TableStep) => set.runStep(store, step, { now: 0, members: () => members });
+    const context = { clock: new ManualClock(), members: () => members };
+    const run = (step: TableStep) => set.runStep(store, step, context);
     const deploy = () => [run(['declare', self, set.declared]), run(['reconcile', 'users'])];
     return { run, deploy, users: (now = 0) => set.views(store, now).users! };
   };

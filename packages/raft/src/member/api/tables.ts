@@ -84,7 +84,7 @@ export function rulesOnTables(
         : decode(command),
     execute: (store, command) =>
       command instanceof StepCommand
-        ? tables.runStep(store as TypedTransaction, command.step, { now: clock.now(), members })
+        ? tables.runStep(store as TypedTransaction, command.step, { clock, members })
         : call(named.execute, store as TypedTransaction, command),
     query: (store, query) => call(named.query, store as TypedReader, query),
   };
