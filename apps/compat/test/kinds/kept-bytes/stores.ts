@@ -7,7 +7,7 @@ import { type Kv, openKv } from '@ds/kv';
 import { openDirectoryObjects } from '@ds/objects';
 import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
 import { openSharded } from '@ds/shard';
-import { type KeyValueStore, typedStore } from '@ds/storage';
+import { type KeyValueStore, openTables, table, typedStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openHashStore } from '@ds/storage-hash';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -98,6 +98,13 @@ export const STORES: Keepers = {
   ...engineRows('LsmStore', ({ disk }) => openLsmStore(disk)),
   ...engineRows('BtreeStore', ({ disk }) => openBtreeStore(disk)),
   ...engineRows('HashStore', ({ disk }) => openHashStore(disk)),
+  'put of a table': async ({ own, disk, clock }, lend) => {
+    const store = typedStore(await openBtreeStore(disk), { encoding: 'msgpack' });
+    const tables = { files: table<{ id: number; body: Uint8Array }>({ key: 'id' }) };
+    const { files } = own(await openTables(store, { tables, clock }));
+    for (const [id, value] of VALUES.entries()) await files.put({ id, body: lend(value) });
+    return () => files.find();
+  },
   'BtreeStore.bulkLoad': async ({ own, disk }, lend) => {
     const store = own(await openBtreeStore(disk));
     await store.bulkLoad(VALUES.map((value, at) => ({ key: lend(`a${at}`), value: lend(value) })));

@@ -45,7 +45,9 @@ import { RedisLimiter } from '@ds/ratelimit/redis';
 import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
 import { IdempotentCalls, SharedIdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas } from '@ds/saga';
+import { openTables, table } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { openLsm } from '@ds/storage-lsm';
 import { dataset, serveBatch } from '@ds/streams/batch';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -181,6 +183,13 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
   ),
   openWriteBehind: exclusive('cache/src/write-behind.ts', /is open already/, store, (store) =>
     openWriteBehind({ cache: cache(), store, write: async () => {} }),
+  ),
+  openTables: exclusive(
+    '',
+    /has open tables already/,
+    () => openLsm('data', { fileSystem: new MemoryFileSystem() }),
+    async (store) =>
+      openTables(await store, { tables: { users: table<{ id: 1 }>({ key: 'id' }) } }),
   ),
   Quota: exclusive(
     'ratelimit/src/quota.ts',

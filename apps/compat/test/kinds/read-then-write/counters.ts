@@ -8,7 +8,7 @@ import { ExpressStore } from '@ds/ratelimit/http';
 import { NestThrottlerStorage } from '@ds/ratelimit/nestjs';
 import { openMemorySagas, saga } from '@ds/saga';
 import { SpreadCounter } from '@ds/shard';
-import { type Transaction, table } from '@ds/storage';
+import { openTables, type Transaction, table } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openHashStore } from '@ds/storage-hash';
@@ -115,6 +115,18 @@ export const COUNTERS: Rows<Counter> = {
   'LsmStore.transact': async () => engine(await openLsmStore(disk())),
   'BtreeStore.transact': async () => engine(await openBtreeStore(disk())),
   'HashStore.transact': async () => engine(await openHashStore(disk())),
+  async 'TableStore.transact'() {
+    const store = await openLsm('data', { fileSystem: new MemoryFileSystem() });
+    const tables = { counts: table<{ id: 'a'; n: number }>({ key: 'id', unique: ['n'] }) };
+    const db = closedLater(await openTables(store, { tables }));
+    return {
+      increment: () =>
+        db.transact(({ counts }) =>
+          counts.put({ id: 'a', n: (counts.get({ id: 'a' })?.n ?? 0) + 1 }),
+        ),
+      read: () => db.counts.find({}, { orderBy: 'n' })[0]?.n,
+    };
+  },
   async 'TypedStore.transact'() {
     const db = closedLater(await openLsm<number>('data', { fileSystem: new MemoryFileSystem() }));
     return {

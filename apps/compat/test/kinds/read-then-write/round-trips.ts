@@ -10,8 +10,9 @@ import { avroKv, openAvroCodec } from '@ds/kv/avro';
 import { type Body, type ObjectStore, openDirectoryObjects } from '@ds/objects';
 import { openMemoryGroup } from '@ds/raft/memory';
 import { CircuitBreaker } from '@ds/resilience';
-import { type Encoding, typedStore } from '@ds/storage';
+import { type Encoding, openTables, table, typedStore } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { openLsm } from '@ds/storage-lsm';
 import { openTransactions } from '@ds/txn';
 import { closedLater } from '../names/entrances.ts';
 import type { RoundTrip, Rows } from './row.ts';
@@ -33,6 +34,17 @@ async function typed(encoding: Encoding, value: unknown): Promise<RoundTrip> {
   const db = typedStore(new MemoryStore(), { encoding });
   await db.put('a', value);
   return { writeBack: () => db.put('a', db.get('a')), stored: () => [...db.store.range()] };
+}
+
+async function inTable(encoding: 'json' | 'msgpack', data: object): Promise<RoundTrip> {
+  const store = await openLsm('data', { fileSystem: new MemoryFileSystem(), encoding });
+  const tables = { rows: table<{ id: number; name: string }>({ key: 'id', unique: ['name'] }) };
+  const { rows } = closedLater(await openTables(store, { tables }));
+  await rows.put({ ...data, id: 1, name: 'a' });
+  return {
+    writeBack: () => rows.put(rows.get({ name: 'a' })!),
+    stored: () => [...store.store.range()],
+  };
 }
 
 async function viewed<V>(view: (kv: Kv) => Kv<V, string>, value: V): Promise<RoundTrip> {
@@ -133,6 +145,8 @@ export const ROUND_TRIPS: Rows<RoundTrip> = {
   'TypedStore: JSON': () => typed('json', DATA),
   'TypedStore: MessagePack': () => typed('msgpack', RICH_DATA),
   'TypedStore: text': () => typed('text', TEXT),
+  'a table: JSON': () => inTable('json', DATA),
+  'a table: MessagePack': () => inTable('msgpack', RICH_DATA),
   textKv: () => viewed(textKv, TEXT),
   jsonKv: () => viewed(jsonKv, DATA),
   'jsonKv: null': () => viewed(jsonKv, null),

@@ -18,8 +18,9 @@ import { Quota } from '@ds/ratelimit';
 import { retry } from '@ds/resilience';
 import { IdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, saga } from '@ds/saga';
-import { table } from '@ds/storage';
-import { MemoryStore } from '@ds/storage/memory';
+import { openTables, table } from '@ds/storage';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { openLsm } from '@ds/storage-lsm';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { onTestFinished } from 'vitest';
 import type { Host } from './host.ts';
@@ -71,6 +72,16 @@ export const ENTRANCES: Readonly<Record<string, Entrance>> = {
       const cache = new Cache<string, number>({ clock, maxEntries: 1, ttlMs: HOUR_MS });
       cache.set('token', 1);
       return () => cache.has('token');
+    },
+  },
+  'the expiry of a record in a table': {
+    covers: [],
+    async begin(clock) {
+      const store = await openLsm('data', { fileSystem: new MemoryFileSystem() });
+      const sessions = table<{ token: string; until: number }>({ key: 'token', expires: 'until' });
+      const db = closedLater(await openTables(store, { tables: { sessions }, clock }));
+      await db.sessions.put({ token: 'a', until: clock.now() + HOUR_MS });
+      return () => db.sessions.get({ token: 'a' }) !== undefined || db.sessions.find().length > 0;
     },
   },
   'the time for which a Cache serves stale values': {
