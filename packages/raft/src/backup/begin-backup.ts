@@ -72,10 +72,12 @@ export async function beginBackup({ names, open, timeoutMs }: BackupPlan): Promi
     // The groups serve for longer than they were held. Two backups that have ended each other's holds
     // must not meet again, so the pause is random.
     await sleep(clock, isAlone ? RETRY_DELAY_MS : MAX_HOLD_MS * (1 + random()), signal);
-    if (isAlone || clock.monotonic() < endMs) continue;
+    if (clock.monotonic() < endMs) continue;
 
     const failed = sources.filter((_, at) => !transfers[at]).map(({ group }) => `'${group.name}'`);
-    const text = `no backup of ${[...groups.keys()].join(', ')} at one instant was possible within ${timeoutMs} ms, because ${failed.join(', ')} changed or failed meanwhile. Each group needs a steady leader, members that are all upgraded, and a snapshot that begins within ${MAX_HOLD_MS} ms`;
+    const text = isAlone
+      ? `no backup of ${failed[0]} was possible within ${timeoutMs} ms: '${sources[0]!.member}' answers, but gives no snapshot. Its store may be corrupt, or its state may take too long to serialize`
+      : `no backup of ${[...groups.keys()].join(', ')} at one instant was possible within ${timeoutMs} ms, because ${failed.join(', ')} changed or failed meanwhile. Each group needs a steady leader, members that are all upgraded, and a snapshot that begins within ${MAX_HOLD_MS} ms`;
     throw new RaftError('RAFT_TRANSFER_FAILED', text);
   }
 }

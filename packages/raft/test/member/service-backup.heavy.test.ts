@@ -107,6 +107,20 @@ it('a backup of busy groups whose leaders do not hold fails, and names them', as
   await expect(done(collect(ofJob('x', 500)))).rejects.toThrow(/of x, y, z .*' changed or failed/);
 });
 
+it.each([
+  ['x', /'x' was possible within 500 ms: '.' answers, but gives no snapshot/],
+  [['x', 'y'], /'x' changed or failed/],
+])('a backup of %s fails in time if no member can read its state', async (name, message) => {
+  const { world, on, done, ofJob } = await service({ hasRing: false });
+  world.crash('callers');
+  for (const id of NODES) {
+    vi.spyOn(on(id).x.machine, 'snapshot').mockImplementation(() => {
+      throw new Error('a block is corrupt');
+    });
+  }
+  await expect(done(collect(ofJob(name, 500)))).rejects.toThrow(message);
+});
+
 it('the later groups keep their snapshots while the reader is slow', async () => {
   const { world, on, done, ofJob } = await service();
   world.crash('callers');
