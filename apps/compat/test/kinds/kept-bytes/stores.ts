@@ -5,6 +5,7 @@ import { openSimulatedMember } from '@ds/cluster/sim';
 import { openJournal } from '@ds/journal';
 import { type Kv, openKv } from '@ds/kv';
 import { openDirectoryObjects } from '@ds/objects';
+import { backupRaftMember, openRaftMember, restoreRaftBackup } from '@ds/raft';
 import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
 import { openSharded } from '@ds/shard';
 import { type KeyValueStore, openTables, table, typedStore } from '@ds/storage';
@@ -175,6 +176,21 @@ export const STORES: Keepers = {
     const objects = own(await openDirectoryObjects(disk));
     await objects.put('file', VALUES.map(lend));
     return async () => (await objects.get('file'))!.text();
+  },
+  restoreRaftBackup: async ({ own, join, disk: { fileSystem }, clock, random }, lend) => {
+    const node = { members: ['a'], fileSystem, clock, random };
+    const group = { ...node, transport: join('a'), openStore: openLsmStore };
+    const open = (directory: string, bootstrap: boolean) =>
+      openRaftMember({
+        ...{ ...group, directory, bootstrap },
+        execute: (store, values: string[]) => store.put('values', values),
+      });
+    const original = await open('original', true);
+    await original.propose(VALUES);
+    const backup = (await Array.fromAsync(backupRaftMember(original))).map(lend);
+    await original.close();
+    await restoreRaftBackup({ ...node, self: 'a', directory: 'restored', read: () => backup });
+    return async () => own(await open('restored', false)).query('values');
   },
   'Channel.send': ({ join, clock }, lend) => {
     const received: unknown[] = [];

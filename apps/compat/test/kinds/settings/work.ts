@@ -159,6 +159,7 @@ export const WORK: Entrances = {
       { aggregate: { snapshotEvery: 50 } },
       { aggregate: { revision: 2 } },
       { projection: { inline: true } },
+      { projection: { revision: 1 } },
       { store: { holdsRetention: false } },
     ],
     open: openEvents,
