@@ -17,6 +17,7 @@ import {
   type RaftNode,
   type StateMachine,
 } from '@ds/raft';
+import { unusedIndex } from '@ds/raft/internal';
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
 import { Decoder, decode, type Encoder, encode } from '../format/codec.ts';
 import { MAX_KEY_BYTES } from '../format/keys.ts';
@@ -100,6 +101,18 @@ export class ShardMachine implements StateMachine {
   opened(node: RaftNode, clock: Clock): void {
     this.#inner.opened?.(node, clock);
     this.#isServing = true;
+  }
+
+  /**
+   * A forced promotion may have lost writes, whose versions programs still hold. If new writes got them
+   * again, a stale conditional write would succeed. This runs before the survivor starts, because the
+   * calls that have waited for it are the first to write.
+   */
+  skipLostVersions(changes: Transaction): void {
+    const { state } = this;
+    const sequence = unusedIndex(state.counters.sequence, this.#clock.now()).number;
+    state.counters.sequence = state.lastDeletion = this.visibleSequence = sequence;
+    state.saveCounters(changes);
   }
 
   snapshotBytes(): number {

@@ -76,5 +76,6 @@ export async function amendState(
 ): Promise<void> {
   const changes = new WriteSet(store, DEFAULT_RECORD_LIMITS);
   amend(changes, group);
-  await store.write(changes.operations(), { durable: true });
+  // A survivor with a full disk must still start, to serve reads and deletions.
+  await store.write(changes.operations(), { durable: true, useReserve: true });
 }
