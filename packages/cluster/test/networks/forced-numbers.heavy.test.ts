@@ -50,6 +50,11 @@ async function storeWithLaggingReplica(shards: number) {
   };
 }
 
+async function firstOf<Item>(items: AsyncIterable<Item>): Promise<Item> {
+  for await (const item of items) return item;
+  throw new Error('the feed has ended');
+}
+
 describe('after a forced promotion', () => {
   it('no replica gives a write the version of a lost one', async () => {
     await using site = await storeWithLaggingReplica(1);
@@ -65,5 +70,29 @@ describe('after a forced promotion', () => {
     expect(version).toBe(versions.at(-1));
     versions.push(...(await site.putAll(3)));
     expect(new Set(versions).size).toBe(versions.length);
+  });
+
+  it.each([1, 2])('the earlier positions in a feed of %i shards expire', async (shards) => {
+    await using site = await storeWithLaggingReplica(shards);
+    const { network, store, keys } = site;
+    const current = async () => (await firstOf(store.changes({ from: 'now' }))).position!;
+    const keyAfter = (after: string) => firstOf(store.changes({ after }));
+    // The survivor must still build this index, although the feed gets a later configuration.
+    await site.alter({ indexes: { byN: { fields: ['n'], scope: 'local' } } });
+    await site.putAll(1);
+    const lost = await network.run(current());
+    await site.force();
+    await network.world.runFor(2_000);
+    expect((await network.run(store.query('byN', {}))).entries).toHaveLength(keys.length);
+
+    await site.putAll(2);
+    await site.putAll(3);
+    const expired = { code: 'CLUSTER_POSITION_EXPIRED' };
+    await expect(network.run(keyAfter(lost))).rejects.toMatchObject(expired);
+
+    const fresh = await network.run(current());
+    await network.run(store.put('new', { n: 4 }));
+    await site.failOver();
+    expect(await network.run(keyAfter(fresh))).toMatchObject({ key: 'new' });
   });
 });
