@@ -5,6 +5,7 @@ import {
   type TableReaders,
   type TableWriters,
   table,
+  typedReader,
 } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -222,6 +223,42 @@ it('a failing onExpire backs off, is reported once, and holds up no other record
   expect(problems).toEqual([expect.stringMatching(/\[1\].*: a bug/)]);
   const found = await settle(Promise.all([query(['byId', 1]), query(['byId', 2])]));
   expect(found).toEqual([{ id: 1, until: 1 }, undefined]);
+});
+
+describe('a leader without the onExpire of another member deletes nothing', () => {
+  const without = code({ expires: 'until' });
+  const withHandler = {
+    ...without,
+    onExpire: { users: (db: Db, { id }: User) => db.users.put({ id, city: 'handled' }) },
+  };
+
+  async function halfDeployed() {
+    const running = await group(without);
+    const { world, members, problems, settle, deploy } = running;
+    await deploy('b', withHandler);
+    await world.runFor(1_000);
+    await settle(members.a!.propose(['save', [{ id: 1, until: 1 }]]));
+    await world.runFor(2_000);
+    expect(problems).toEqual([expect.stringMatching(/^a: .*'b' has an onExpire/)]);
+    expect(await settle(members.b!.query(['byId', 1]))).toEqual({ id: 1, until: 1 });
+    return running;
+  }
+
+  it('and the next leader runs the handler', async () => {
+    const { world, members, settle } = await halfDeployed();
+    await settle(members.a!.node.transferLeadership('b'));
+    await world.runFor(1_000);
+    expect(await settle(members.b!.query(['byId', 1]))).toEqual({ id: 1, city: 'handled' });
+  });
+
+  it.each(['rolled back', 'removed'])('until that member is %s', async (remedy) => {
+    const { world, members, settle, deploy } = await halfDeployed();
+    if (remedy === 'rolled back') await deploy('b', without);
+    else await settle(members.a!.node.changeMembers([{ type: 'remove', id: 'b' }]));
+    await world.runFor(5_000);
+    const records = typedReader(members.a!.machine).keys({ prefix: [null, 'users', 0] });
+    expect([...records]).toEqual([]);
+  });
 });
 
 describe('with clocks that differ', () => {

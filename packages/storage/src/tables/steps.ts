@@ -66,7 +66,7 @@ export function runStep(
   if (step[0] === 'build') return build(store, step[1], step[2], sliceTimer(context.clock));
   if (step[0] === 'drop') return drop(store, step[1]);
   if (step[0] === 'declare') declare(store, step[1], step[2], context.members());
-  else if (step[0] === 'expire') expire(set, store, step[1], step[2], context.clock.now());
+  else if (step[0] === 'expire') expire(set, store, step[1], step[2], context);
   else reconcile(store, step[1], context.members());
   return null;
 }
@@ -147,13 +147,15 @@ function expire(
   store: TypedTransaction,
   name: string,
   keys: readonly Row[],
-  now: number,
+  { clock, members }: StepContext,
 ): void {
   const table = set.tables.get(name);
   // The step was proposed by a former leader, whose code may differ.
   if (table?.expires === undefined) return;
   const { expires } = table;
   const handler = set.handlers.get(name);
+  if (handler === undefined) checkNeedsNoHandler(store, name, members());
+  const now = clock.now();
   const view = new TableView(store, name, table);
 
   for (const key of keys) {
@@ -173,6 +175,24 @@ function expire(
     if (typeof nextTime === 'number' && nextTime <= time) {
       throw new RangeError(`onExpire must put a record back with a later ${expires}, or with none`);
     }
+  }
+}
+
+/**
+ * During a deploy, a leader may lack the handler that another member's commands rely on, as to free the
+ * seats of a hold. Nothing could run it after the deletion, so the record waits for a leader that has it.
+ */
+function checkNeedsNoHandler(
+  store: TypedTransaction,
+  table: string,
+  members: readonly string[],
+): void {
+  for (const { member, tables } of readDeclarations(store)) {
+    const hasHandler = tables.some((each) => each.name === table && each.hasExpiryHandler);
+    if (!hasHandler || !members.includes(member)) continue;
+    throw new Error(
+      `'${member}' has an onExpire for it, and the leader has none; finish the deploy`,
+    );
   }
 }
 
