@@ -352,7 +352,7 @@ describe('pushed answers', () => {
       requested.subscribe(count);
       onTestFinished(() => void requested.unsubscribe(count));
       for (let change = 1; change <= 70; change += 1) {
-        const x = `${change}`.padEnd(bytes);
+        const x = `${change}`.padEnd(bytes) as never;
         await settle(members.a!.propose({ x }));
         await until(() => seen.at(-1) === x, 100);
       }
