@@ -120,6 +120,51 @@ export function huntInDeploys(name: string, options: SoakOptions): Promise<Caugh
   return findPlantedBug(name, options, attempt);
 }
 
+/** Bugs that the week of the ticket shop must detect. Each name begins with the check that must fail. */
+export const plantedInWeek: Readonly<Record<string, Patch>> = {
+  'seats: a backup takes its groups one after another': {
+    file: 'packages/raft/src/backup/begin-backup.ts',
+    find: 'await beginTogether(sources);',
+    replace: `await Promise.all(
+      sources.map((source, at) => sleep(clock, 1_000 * at).then(() => Transfer.begin(source))),
+    );`,
+  },
+  'index: a write maintains only the indexes of its own release': {
+    file: 'packages/storage/src/tables/view.ts',
+    find: 'if (!entries.covers(key)) continue;',
+    replace: `if (!entries.covers(key)) continue;
+      if (!this.#table.indexes.some((own) => isSameIndex(own, entries.index))) continue;`,
+  },
+  'limit: a new owner of keys drops the counts that it has pulled': {
+    file: 'packages/ratelimit/src/leases/takeover.ts',
+    find: 'limiters.merge(response.copies);',
+    replace: '',
+  },
+  "limit: a throttle does not count the other workers' permits": {
+    file: 'packages/saga/src/core/permits.ts',
+    find: '...holds.map(([, , count]) => count)',
+    replace: '',
+  },
+  'fairness: all tenants wait in one line': {
+    file: 'packages/saga/src/core/rank.ts',
+    find: 'tenant === undefined ? rank : { ...rank, tenant }',
+    replace: 'rank',
+  },
+};
+
+/** Importing this module's type would bring the tutorial's files into a program that rejects them. */
+interface WeekScenario {
+  runSmallWeek(seed: number): Promise<unknown>;
+}
+const WEEK_SCENARIO = new URL('./simulation/week/scenario.ts', import.meta.url);
+
+function huntInWeek(name: string, options: SoakOptions): Promise<CaughtBug> {
+  const attempt = withPatch<WeekScenario>(WEEK_SCENARIO, plantedInWeek[name]!, (scenario, seed) =>
+    failureOf(name, scenario.runSmallWeek(seed)),
+  );
+  return findPlantedBug(name, options, attempt);
+}
+
 /** Rejects if the run fails another check than the one that begins the bug's name. */
 function failureOf(name: string, run: Promise<unknown>) {
   return run.then(
@@ -164,5 +209,6 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
   for (const name of Object.keys(plantedInWebTier)) bugs.push(await huntInWebTier(name, options));
   for (const name of Object.keys(plantedInDeploys)) bugs.push(await huntInDeploys(name, options));
   for (const name of Object.keys(plantedSteps)) bugs.push(await huntInYear(name, options));
+  for (const name of Object.keys(plantedInWeek)) bugs.push(await huntInWeek(name, options));
   return { bugs };
 }

@@ -1,9 +1,10 @@
-/** The long simulations: `npm run soak -- compose [--scenario shop|ring|deploy|web|year]`. */
+/** The long simulations: `npm run soak -- compose [--scenario shop|ring|deploy|web|year|week]`. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runDeploy } from './simulation/deploy-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runShop } from './simulation/scenario.ts';
 import { runWebTier } from './simulation/web-scenario.ts';
+import { runWeek } from './simulation/week/scenario.ts';
 import { runYear } from './simulation/year/scenario.ts';
 
 const SCENARIOS = {
@@ -12,6 +13,7 @@ const SCENARIOS = {
   deploy: (seed: number) => runDeploy(seed, 'faulty'),
   web: runWebTier,
   year: runYear,
+  week: runWeek,
 };
 
 export const scenarios: readonly string[] = Object.keys(SCENARIOS);
