@@ -3,33 +3,33 @@
  * have said that they are closing. A gateway that is merely unreachable stays, because it may be serving.
  *
  * Gateways have no coordinator, so they tell each other their *roster* whenever it changes, and when
- * they connect. These rules make the rosters converge:
+ * they connect. It counts how often each gateway has left or joined, so an odd count means that it is out.
  *
- * 1. The roster with the higher epoch wins.
- * 2. Two different ones of the same epoch are united in the next epoch.
- * 3. A gateway that finds its own entry wrong corrects it in the next epoch.
+ * 1. Two rosters merge to the higher count of each entry. They therefore converge in any order, as a
+ *    grow-only counter does, also when several gateways join or leave at the same time.
+ * 2. A gateway that finds its own entry wrong raises it.
+ * 3. The epoch rises with the sum of the counts. So the entry of a retired gateway stays, which also keeps
+ *    it out of the ring of a gateway that has yet to be reloaded.
  *
  * Each change is thus a new view, under which `@ds/ratelimit` moves the counts with their keys.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { HashRing } from '@ds/hashring';
-import { arrayOf, integer, latestView, text } from '@ds/internal';
+import { integer, latestView, text } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
 
-interface Roster {
-  readonly epoch: number;
-  /** The gateways that are closing or closed, sorted. */
-  readonly closed: readonly string[];
-}
+type Roster = readonly (readonly [name: string, count: number])[];
 
+/** The entry that counts the changes of the settings' list. No gateway has this name. */
+const LIST_CHANGES = '';
 const FIRST_EPOCH = 1;
 const ANSWER_MS = 1_000;
 
 function decodeRoster(plain: unknown): Roster {
-  const { epoch, closed } = Object(plain) as Roster;
-  if (integer(FIRST_EPOCH).accepts(epoch) && arrayOf(text).accepts(closed))
-    return { epoch, closed };
-  throw new TypeError('a roster of gateways must have an epoch and a list of names');
+  const isEntry = (entry: unknown): boolean =>
+    Array.isArray(entry) && text.accepts(entry[0]) && integer(1).accepts(entry[1]);
+  if (Array.isArray(plain) && plain.every(isEntry)) return plain;
+  throw new TypeError('a roster of gateways must be a list of names with counts');
 }
 
 export class GatewayRing {
@@ -37,7 +37,7 @@ export class GatewayRing {
   readonly #requests: Requests<Roster, Roster>;
   #state: 'starting' | 'serving' | 'closing' = 'starting';
   #names: readonly string[] = [];
-  #roster: Roster = { epoch: FIRST_EPOCH, closed: [] };
+  readonly #roster = new Map<string, number>();
   /** The latest view's options, after those of the epoch before it if they are known. */
   #history: readonly { readonly epoch: number; readonly nodes: readonly string[] }[] = [];
   #ring: HashRing | undefined;
@@ -65,8 +65,8 @@ export class GatewayRing {
   setNames(names: readonly string[]): void {
     if (isDeepStrictEqual(names, this.#names)) return;
     this.#names = names;
-    if (this.#state === 'starting') this.#adopt(this.#roster);
-    else this.#advance(this.#roster.closed.filter((name) => names.includes(name)));
+    if (this.#state === 'starting') this.#adopt([]);
+    else this.#raise(LIST_CHANGES);
   }
 
   /** Learns the connected gateways' roster, and takes this gateway's keys back. */
@@ -94,7 +94,7 @@ export class GatewayRing {
   }
 
   async #exchangeWith(peer: string): Promise<void> {
-    await this.#requests.request(peer, this.#roster, { timeoutMs: ANSWER_MS }).then(
+    await this.#requests.request(peer, [...this.#roster], { timeoutMs: ANSWER_MS }).then(
       (theirs) => this.#merge(peer, theirs),
       (error) => {
         // After a disconnection, the next connection repeats the exchange.
@@ -106,37 +106,38 @@ export class GatewayRing {
   }
 
   #merge(peer: string, theirs: Roster): Roster {
-    const { epoch, closed } = this.#roster;
     const wasSilent = this.#hasRoster.get(peer) === false;
     this.#hasRoster.set(peer, true);
     if (wasSilent) this.#buildRing();
 
-    if (theirs.epoch > epoch) this.#adopt(theirs);
-    else if (theirs.epoch === epoch && !isDeepStrictEqual(theirs.closed, closed)) {
-      this.#advance([...closed, ...theirs.closed]);
-    }
+    const later = theirs.filter(([name, count]) => count > this.#countOf(name));
+    if (later.length > 0) this.#adopt(later);
     this.#correctOwnEntry();
-    return this.#roster;
+    return [...this.#roster];
+  }
+
+  #countOf(name: string): number {
+    return this.#roster.get(name) ?? 0;
+  }
+
+  #isOut(name: string): boolean {
+    return this.#countOf(name) % 2 === 1;
   }
 
   #correctOwnEntry(): void {
     const { self } = this.#transport;
-    const { closed } = this.#roster;
-    if (this.#state === 'closing' && !closed.includes(self)) this.#advance([...closed, self]);
-    if (this.#state === 'serving' && closed.includes(self)) {
-      this.#advance(closed.filter((name) => name !== self));
-    }
+    if (this.#state === (this.#isOut(self) ? 'serving' : 'closing')) this.#raise(self);
   }
 
-  #advance(closed: readonly string[]): void {
-    this.#adopt({ epoch: this.#roster.epoch + 1, closed: [...new Set(closed)].sort() });
+  #raise(name: string): void {
+    this.#adopt([[name, this.#countOf(name) + 1]]);
   }
 
-  #adopt(roster: Roster): void {
-    const { epoch, closed } = roster;
-    const open = this.#names.filter((name) => !closed.includes(name));
+  #adopt(entries: Roster): void {
+    for (const [name, count] of entries) this.#roster.set(name, count);
+    const epoch = this.#roster.values().reduce((sum, count) => sum + count, FIRST_EPOCH);
+    const open = this.#names.filter((name) => !this.#isOut(name));
     const previous = this.#history.filter((view) => view.epoch === epoch - 1);
-    this.#roster = roster;
     // Gateways that all close at once still finish their requests.
     this.#history = [...previous, { epoch, nodes: open.length > 0 ? open : this.#names }];
     this.#buildRing();

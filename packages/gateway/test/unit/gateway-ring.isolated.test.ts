@@ -23,14 +23,24 @@ async function settle(work?: Promise<unknown>): Promise<void> {
   await Promise.all([work, vi.advanceTimersByTimeAsync(2_000)]);
 }
 
-async function start(name: string): Promise<{ ring: GatewayRing; transport: Transport }> {
+interface Started {
+  readonly ring: GatewayRing;
+  readonly transport: Transport;
+}
+
+async function prepare(name: string): Promise<Started> {
   const transport = connect(name);
   const ring = new GatewayRing(transport);
   ring.setNames(NAMES);
   await settle();
   expect(ring.view()).toBeUndefined();
-  await settle(ring.join());
   return { ring, transport };
+}
+
+async function start(name: string): Promise<Started> {
+  const gateway = await prepare(name);
+  await settle(gateway.ring.join());
+  return gateway;
 }
 
 function viewOf({ ring }: { ring: GatewayRing }): string {
@@ -45,6 +55,25 @@ it('gateways that close at the same time agree on one ring, and join it again', 
 
   await a.transport.close();
   expect([await start('a'), c].map(viewOf)).toEqual(new Array(2).fill('4: a,c'));
+});
+
+it('gateways that start at the same time agree on one ring', async () => {
+  const [a, b, c] = [await start('a'), await start('b'), await start('c')];
+  await settle(Promise.all([a.ring.leave(), b.ring.leave()]));
+  await Promise.all([a.transport.close(), b.transport.close()]);
+
+  const pair = [await prepare('a'), await prepare('b')];
+  await settle(Promise.all(pair.map(({ ring }) => ring.join())));
+  expect([...pair, c].map(viewOf)).toEqual(new Array(3).fill('5: a,b,c'));
+});
+
+it('a retired gateway stays out of the ring of one that still lists it', async () => {
+  const [a, b, c] = [await start('a'), await start('b'), await start('c')];
+  await settle(a.ring.leave());
+  await a.transport.close();
+  b.ring.setNames(['b', 'c']);
+  await settle();
+  expect([b, c].map(viewOf)).toEqual(['3: b,c', '3: b,c']);
 });
 
 it('another list of gateways is another epoch, and a lost connection is none', async () => {
