@@ -34,12 +34,13 @@ export class SharedState {
     if (service === COPY) return this.#limiters.answerMember(given);
 
     const needsCounts = service === 'limiter' || (service === 'ping' && given[0] === 'limiter');
-    if (needsCounts && !this.#limiters.isComplete) {
+    const term = this.#leadingTerm();
+    if (needsCounts && this.#limiters.recoveredTerm !== term) {
       await this.#limiters.recover();
       // Its caller may have repeated it by now.
       signal.throwIfAborted();
+      if (this.#limiters.recoveredTerm !== this.#leadingTerm()) throw leaderChangedError();
     }
-    const term = this.#leadingTerm();
     if (service === 'ping') return null;
     if (service === 'limiter') return this.#limiters.answer(given);
     if (service !== 'cache') throw new TypeError('malformed call to the leader');
@@ -49,7 +50,7 @@ export class SharedState {
     // A deposed leader must neither renew a lease nor acknowledge a deletion.
     await this.#parts.node.readIndex({ signal });
     if (this.#leadingTerm() === term) return reply;
-    throw new RaftError('RAFT_NOT_LEADER', 'the leader changed during the call');
+    throw leaderChangedError();
   }
 
   async handOver(): Promise<void> {
@@ -83,4 +84,8 @@ export class SharedState {
     this.#caches.set(name, cache);
     return cache;
   }
+}
+
+function leaderChangedError(): RaftError {
+  return new RaftError('RAFT_NOT_LEADER', 'the leader changed during the call');
 }

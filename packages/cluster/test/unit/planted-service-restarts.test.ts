@@ -30,6 +30,12 @@ const BUGS: Record<string, [rule: string, file: string, find: string, replace: s
     'new Set(this.#otherVoters())',
     'new Set()',
   ],
+  'a new leader trusts its own table': [
+    'a leader that was cut off gets the counts and blocks that it has missed',
+    'limiter-server.ts',
+    ' || changes > this.#changes',
+    '',
+  ],
   'a page overtakes the changes that it includes': [
     'a copy of many pages counts each concurrent request once',
     'limiter-server.ts',

@@ -152,6 +152,26 @@ export const RULES: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(await service.remaining(), 5);
   },
 
+  async 'a leader that was cut off gets the counts and blocks that it has missed'() {
+    await using service = await Service.start();
+    const { world, limiter } = service;
+    const leader = await service.leader();
+    const [behind, holder] = MEMBERS.filter((id) => id !== leader) as [string, string];
+    // The holder is slow to campaign.
+    await service.stop(holder);
+    const raft = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 100 };
+    world.restart(holder, service.cluster.opener({ raft }));
+    await world.runFor(5_000);
+
+    world.partition([[behind], [leader, holder, 'x']]);
+    await service.run(limiter.decide('ada', 15));
+    await service.run(limiter.block('eve', 3_600_000));
+    await service.crashLeader();
+    world.heal();
+    assert.equal(await service.leader(), behind);
+    assert.deepEqual([await service.remaining(), await service.remaining('eve')], [5, 0]);
+  },
+
   async 'followers catch up with the requests and resets that they have missed'() {
     await using service = await Service.start();
     const { world, limiter } = service;
