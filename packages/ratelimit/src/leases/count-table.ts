@@ -42,10 +42,13 @@ export class CountTable {
     return this.copyAt(slot);
   }
 
-  /** Likewise for a returned lease, unless a later owner has changed the count since. */
+  /**
+   * Likewise for a returned lease, unless a later owner has changed the count since. The count is copied
+   * even without a new version, because a penalty may have created it after the lease was granted.
+   */
   returned(key: string): CountCopy | undefined {
     const slot = this.counts.slots.find(key);
-    return this.#isOwn[slot] === 1 ? this.granted(key, this.#epochs[slot]!) : undefined;
+    return this.#isOwn[slot] === 1 ? this.granted(key, this.#epochs[slot]!) : this.copyAt(slot);
   }
 
   /** Undefined for a free slot. */

@@ -119,6 +119,17 @@ export async function crashForgetsOneSecond(): Promise<void> {
   assert.deepEqual(await service.used(), [500]);
 }
 
+/** Each new key frees the slots of those before it, which have no usage until their penalty arrives. */
+export async function crashForgetsNoPenalty(): Promise<void> {
+  await using service = await Service.start();
+  const keys = keysOf('a', 20);
+  await service.settle(Promise.all(keys.map((key) => service.limiter().penalize(key, 500))));
+  await service.world.runFor(1_500);
+  service.world.crash('a');
+  service.move('b', 'c');
+  assert.deepEqual(new Set(await service.used(keys)), new Set([500]));
+}
+
 /** The ring does not change. */
 export async function restartedOwnerPulls(): Promise<void> {
   await using service = await Service.start();

@@ -9,6 +9,7 @@ it('a count moves with its key, and the new owner does not wait', rules.shortPer
 it('tokens that are on lease during a move are not lost', rules.unspentTokensReturn);
 it('an older copy does not undo a refund', rules.refundOutlivesOlderCopy);
 it('a crash forgets only the calls of its last second', rules.crashForgetsOneSecond);
+it('it forgets no earlier penalty of a new key', rules.crashForgetsNoPenalty);
 it('an owner that is closed and started again gets its counts back', rules.restartedOwnerPulls);
 it(
   'a successor that was disconnected gets the counts that it has missed',

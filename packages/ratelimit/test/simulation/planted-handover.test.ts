@@ -30,6 +30,12 @@ const BUGS: Record<string, [rule: keyof Rules, file: string, find: string, repla
     'PUSH_MS = 1_000',
     'PUSH_MS = 2_000',
   ],
+  'only a count that was granted is copied': [
+    'crashForgetsNoPenalty',
+    'count-table.ts',
+    ': this.copyAt(slot);',
+    ': undefined;',
+  ],
   'a successor is not asked for its copies': [
     'restartedOwnerPulls',
     'handover.ts',
