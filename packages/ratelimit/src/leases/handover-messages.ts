@@ -11,6 +11,7 @@ export type CountCopy = readonly [
   pace: number,
   epoch: number,
   serial: number,
+  keepMs: number,
 ];
 
 /** Where a page begins: the number of one of the responder's tables, and a slot of that table. */
@@ -43,7 +44,7 @@ export type HandoverResponse =
 
 /** An upper bound of a copy's size in a message. */
 export function bytesOf([limiter, , key]: CountCopy): number {
-  return 3 * (limiter.length + key.length) + 64;
+  return 3 * (limiter.length + key.length) + 72;
 }
 
 export function decodeHandoverRequest(plain: unknown): HandoverRequest {
@@ -74,9 +75,10 @@ function isCursor([table, slot]: Cursor): boolean {
   return isCount(table) && isCount(slot);
 }
 
-const USED = /* @__PURE__ */ number(0);
+const AMOUNT = /* @__PURE__ */ number(0);
 
-function isCopy([limiter, windowMs, key, used, pace, epoch, serial]: CountCopy): boolean {
-  const hasBucket = USED.accepts(used) && isPolicy([pace, windowMs, pace, false]);
-  return name.accepts(limiter) && isKey(key) && hasBucket && isCount(epoch) && isCount(serial);
+function isCopy([limiter, windowMs, key, used, pace, epoch, serial, keepMs]: CountCopy): boolean {
+  const hasBucket = AMOUNT.accepts(used) && isPolicy([pace, windowMs, pace, false]);
+  const hasVersion = isCount(epoch) && isCount(serial) && AMOUNT.accepts(keepMs);
+  return name.accepts(limiter) && isKey(key) && hasBucket && hasVersion;
 }

@@ -210,10 +210,10 @@ export class Handover {
 
         const copy = table.copyAt(slot);
         if (copy === undefined) continue;
-        const [, , key, used] = copy;
+        const [, , key, , , , , keepMs] = copy;
         const isWanted =
           view.ownerOf(key).node === to || (table.isCopied && successorOf(view, key) === to);
-        if (used === 0 || !isWanted) continue;
+        if (keepMs === 0 || !isWanted) continue;
 
         bytes += bytesOf(copy);
         if (copies.length > 0 && bytes > this.#maxBytes) return { copies, next: [id, slot] };

@@ -110,6 +110,28 @@ export async function refundOutlivesOlderCopy(): Promise<void> {
   assert.deepEqual(await service.used(), [100]);
 }
 
+/** While `a` is out, the third node gets a copy, which the refund does not reach. */
+export async function fullRefundOutlivesLeftoverCopy(): Promise<void> {
+  await using service = await Service.start();
+  const { world } = service;
+  await service.use(500);
+  for (const nodes of [['b', 'c'], NODES]) {
+    service.move(...nodes);
+    await world.runFor(2 * LEASE_MS);
+  }
+  await service.settle(service.limiter().refund(KEY, 500));
+  await world.runFor(3 * LEASE_MS);
+  // New keys free the slots that have no usage, on the owner and on its successor.
+  await service.use(1, keysOf('a', 20).slice(1));
+  await world.runFor(1_500);
+
+  for (const nodes of [['a', 'b'], ['a', 'c'], ['b', 'c'], NODES]) {
+    service.move(...nodes);
+    await world.runFor(2 * LEASE_MS);
+    assert.deepEqual(await service.used(), [0]);
+  }
+}
+
 export async function crashForgetsOneSecond(): Promise<void> {
   await using service = await Service.start();
   await service.use(500);

@@ -8,6 +8,7 @@ import * as rules from './handover-rules.ts';
 it('a count moves with its key, and the new owner does not wait', rules.shortPeriodMoves);
 it('tokens that are on lease during a move are not lost', rules.unspentTokensReturn);
 it('an older copy does not undo a refund', rules.refundOutlivesOlderCopy);
+it('nor does a copy from before a move undo a full refund', rules.fullRefundOutlivesLeftoverCopy);
 it('a crash forgets only the calls of its last second', rules.crashForgetsOneSecond);
 it('it forgets no earlier penalty of a new key', rules.crashForgetsNoPenalty);
 it('an owner that is closed and started again gets its counts back', rules.restartedOwnerPulls);
@@ -21,7 +22,7 @@ it('it also waits for the owner of an earlier view', rules.ownerOfAnEarlierViewI
 it('it also waits while pages of counts keep arriving', rules.manyPagesAreAwaited);
 it("copies do not evict a node's own keys", rules.copiesEvictNoKeys);
 
-const COPY = ['api', 86_400_000, 'key', 1.5, 20, 3, 7];
+const COPY = ['api', 86_400_000, 'key', 1.5, 20, 3, 7, 9.5];
 
 it.each(
   COPY.flatMap((_, field) => [null, -1, {}, Number.NaN].map((value) => [field, value] as const)),

@@ -24,6 +24,12 @@ const BUGS: Record<string, [rule: keyof Rules, file: string, find: string, repla
     'isLater = this.isCopied',
     'isLater = false',
   ],
+  'an empty count is freed like any other': [
+    'fullRefundOutlivesLeftoverCopy',
+    'count-table.ts',
+    'if (isCopied) counts.slots',
+    'if (false) counts.slots',
+  ],
   'counts are copied too rarely': [
     'crashForgetsOneSecond',
     'handover.ts',
