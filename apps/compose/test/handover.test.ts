@@ -98,6 +98,24 @@ it('the signal of any call of close ends the handover', async () => {
   expect(tookMs).toBeLessThan(100);
 });
 
+it('a node that closes as soon as another is ready delays no call by a second', async () => {
+  const { world, on, timed } = await startNodes();
+  await timed(on('a').ring.close());
+  world.crash('a');
+  world.restart('a');
+  await world.runUntil(() => world.node('a').state === 'running', { withinMs: 30_000 });
+  await timed(on('a').ring.ready());
+
+  const closing = on('b').ring.close();
+  for (let nth = 0; nth < 30; nth += 1) {
+    const { cache, limiter } = on('c');
+    const { tookMs } = await timed(Promise.all([cache.delete(`${nth}`), limiter.decide(`${nth}`)]));
+    expect(tookMs).toBeLessThan(1_000);
+    await world.runFor(100);
+  }
+  await timed(closing);
+});
+
 it('a node without a majority closes after a second', async () => {
   const { world, on, timed } = await startNodes();
   const follower = members.find((id) => on(id).ring.status().raft.role === 'follower')!;
