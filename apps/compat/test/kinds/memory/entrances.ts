@@ -13,7 +13,7 @@ import { HashRing } from '@ds/hashring';
 import { openJournal } from '@ds/journal';
 import { connectJournal, serveJournal } from '@ds/journal/remote';
 import { connectKv, openKv, serveKv } from '@ds/kv';
-import { DistributedLimiter } from '@ds/ratelimit/distributed';
+import { DistributedLimiter, serveLimiters } from '@ds/ratelimit/distributed';
 import { openMultiLeader } from '@ds/replication';
 import { IdempotentCalls } from '@ds/resilience/idempotency';
 import { openSagas, saga } from '@ds/saga';
@@ -331,6 +331,19 @@ export const VISITORS: Readonly<Record<string, Entrance>> = {
       await sleep(host.clock, 10_000);
       return visitor(host, async (transport) => {
         await using limiter = new DistributedLimiter({ ...options, transport });
+        await limiter.decide('key');
+      });
+    },
+  },
+  'clients of nodes that copy their counts': {
+    async open(host) {
+      const view = new HashRing({ epoch: 1, nodes: ['a', 'b'] });
+      const ports = { ...portsOf(host), view, onProblem };
+      for (const id of ['a', 'b']) host.own(serveLimiters({ ...ports, transport: host.join(id) }));
+      await sleep(host.clock, 10_000);
+      return visitor(host, async (transport) => {
+        const options = { ...ports, name: 'api', limit: 1e6, per: 'day', transport } as const;
+        await using limiter = new DistributedLimiter(options);
         await limiter.decide('key');
       });
     },
