@@ -8,6 +8,9 @@
  *
  * The due counts take turns by throttle and tenant, so the keys of one tenant's flood hold up no other's.
  * Among a tenant's keys, the one with the lowest rank goes first, as its saga would at a slot.
+ *
+ * A count stays busy while its saga waits for a slot, which may take as long as a tenant's whole backlog. So
+ * when `MAX_BUSY` are busy, each queue may still have one *extra* count open.
  */
 import type { Timer } from '@ds/clock';
 import { MinHeap } from '@ds/internal';
@@ -32,6 +35,7 @@ interface Rest extends LastGrant {
 }
 
 const MAX_BUSY = 256;
+const MAX_EXTRAS = 128;
 /** Further tenants share one queue, because a queue takes more memory than a rest. */
 const MAX_QUEUES = 1_024;
 /** With an embedded store, opening one count after another would never let a timer or a socket run. */
@@ -45,6 +49,8 @@ export class OpenCounts<Tx> {
   readonly #options: ThrottleCountOptions<Tx>;
   readonly #open = new Map<string, ThrottleCount<Tx>>();
   readonly #busy = new Set<ThrottleCount<Tx>>();
+  /** By the key of their queue. They are not in `#busy`. */
+  readonly #extras = new Map<string, ThrottleCount<Tx>>();
   /** By name. The heap and the queues may also have rests that have left this map, which do not count. */
   readonly #rests = new Map<string, Rest>();
   readonly #resting = new MinHeap<Rest>((a, b) => a.untilMs - b.untilMs);
@@ -103,11 +109,12 @@ export class OpenCounts<Tx> {
     await Promise.all(this.#open.values().map((count) => count.close()));
   }
 
-  #openCount(name: string, rest: Rest | undefined): ThrottleCount<Tx> {
+  #openCount(name: string, rest: Rest | undefined, extraOf?: string): ThrottleCount<Tx> {
     const count = new ThrottleCount(name, this.#options, rest);
     this.#rests.delete(name);
     this.#open.set(name, count);
-    this.#busy.add(count);
+    if (extraOf === undefined) this.#busy.add(count);
+    else this.#extras.set(extraOf, count);
     return count;
   }
 
@@ -116,6 +123,7 @@ export class OpenCounts<Tx> {
     const isFar = untilMs > this.#options.clock.now() + ANNOUNCED_MS;
     const isCrowded = this.#due.size > 0 || this.#open.size > MAX_BUSY;
     this.#busy.delete(count);
+    for (const [key, extra] of this.#extras) if (extra === count) this.#extras.delete(key);
 
     if ((isFar || isCrowded) && waiting.isStored) {
       const { first } = waiting;
@@ -123,7 +131,9 @@ export class OpenCounts<Tx> {
       this.#open.delete(name);
       // It returns early enough to tell the other workers that it waits.
       const returnMs = isFar ? untilMs - ANNOUNCED_MS / 2 : untilMs;
-      const { tenant, served } = lastGrant;
+      const { served } = lastGrant;
+      // The tenant chooses its queue, so a count that has had no grant needs one too.
+      const tenant = served > 0 ? lastGrant.tenant : (first?.tenant ?? NO_TENANT);
       if (first) this.#rest({ name, tenant, rankMs: first.rankMs, untilMs: returnMs, served });
     }
     this.#openDue();
@@ -169,7 +179,9 @@ export class OpenCounts<Tx> {
   #openDue(): void {
     const { clock } = this.#options;
     for (const [key, queue] of this.#due) {
-      if (this.#busy.size >= MAX_BUSY || this.#isClosed) return;
+      const isExtra = this.#busy.size >= MAX_BUSY;
+      if (this.#isClosed || (isExtra && this.#extras.size >= MAX_EXTRAS)) return;
+      if (isExtra && this.#extras.has(key)) continue;
       if (clock.monotonic() > this.#sliceEndMs) {
         this.#sliceTimer ??= clock.setTimer(0, () => {
           this.#sliceTimer = undefined;
@@ -183,7 +195,8 @@ export class OpenCounts<Tx> {
       const rest = queue.pop()!;
       this.#due.delete(key);
       if (queue.size > 0) this.#due.set(key, queue);
-      if (this.#rests.get(rest.name) === rest) this.#openCount(rest.name, rest);
+      if (this.#rests.get(rest.name) === rest)
+        this.#openCount(rest.name, rest, isExtra ? key : undefined);
     }
   }
 }

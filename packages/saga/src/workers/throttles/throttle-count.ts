@@ -9,6 +9,9 @@
  *
  * With free slots, one read and one append do steps 2 and 3, while the sagas are being loaded.
  *
+ * A saga may wait long for its slot, as behind its tenant's own backlog. Its room stays reserved meanwhile, but
+ * a tenant without a turn *passes* it, and gets a turn from the rest of the room.
+ *
  * Only a saga's code knows the limit. A count that was found in the index therefore gives its first saga a
  * turn whatever the room, and learns the limit when that one asks.
  *
@@ -85,6 +88,8 @@ interface Turn {
 const MAX_FRONT_LENGTH = 256;
 /** The turns of a worker are for at most this many permits, and at most a quarter of the limit. */
 const MAX_BATCH = 128;
+/** Those that pass others come on top, until turns for this many permits wait for slots. */
+const MAX_PASSED = 2 * MAX_BATCH;
 /**
  * How long a late saga keeps its slot while the count has no room. If it returned to its line at once, a
  * worker that is mostly full would always lose the room to the others.
@@ -208,8 +213,18 @@ export class ThrottleCount<Tx> {
 
   /** Whether a saga waits for a turn. Among many counts, one that has been served makes way for the next. */
   get #hasWaiting(): boolean {
-    const makesWay = this.#hasBeenGranted && this.#options.isCrowded() && this.waiting.isStored;
+    const isServed = this.#hasBeenGranted && this.#options.isCrowded() && this.waiting.isStored;
+    // It cannot leave memory while a turn waits for a slot, so the other tenants go on passing that.
+    const makesWay = isServed && this.#passable === 0;
     return !this.#isClosed && !makesWay && this.waiting.first !== undefined;
+  }
+
+  /** The permits of the turns that wait for slots, if the next saga may pass those; otherwise 0. */
+  get #passable(): number {
+    const { first } = this.waiting;
+    if (first === undefined || this.waiting.servedOf(first.tenant) > 0) return 0;
+    const reserved = this.#sum('wanted') - this.#sum('wanted', this.#asking());
+    return reserved < Math.min(MAX_PASSED, this.#throttle!.limit) ? reserved : 0;
   }
 
   #sum(field: 'held' | 'wanted', turns: Iterable<Turn> = this.#turns.values()): number {
@@ -293,7 +308,7 @@ export class ThrottleCount<Tx> {
     if (this.#hasHold && held === 0) return 0;
     if (asking.some(({ deadlineMs }) => deadlineMs === undefined)) return 0;
 
-    const isBatchShort = held + this.#sum('wanted') <= this.#batch / 2;
+    const isBatchShort = held + this.#sum('wanted') - this.#passable <= this.#batch / 2;
     if (asking.length === 0 && !(isBatchShort && this.#hasWaiting)) {
       return announced && held === 0 ? 0 : NEVER;
     }
@@ -305,12 +320,13 @@ export class ThrottleCount<Tx> {
     return isEarlier || (announced && tenant !== announced.tenant) ? 0 : this.#claimAtMs;
   }
 
-  /** Step 2. */
-  #giveTurns(room: number): void {
+  /** Step 2. With `isPassing`, only tenants without a turn get one. */
+  #giveTurns(room: number, isPassing = false): void {
     // One saga may have hundreds of calls, which the other tenants must not wait for.
     const most = this.waiting.soleTenant === null ? Math.ceil(room / 4) : room;
     for (let left = room; left > 0 && this.#hasWaiting;) {
       const saga = this.waiting.first!;
+      if (isPassing && this.waiting.servedOf(saga.tenant) > 0) return;
       const { isStored, wanted = 1, ...woken } = saga;
       const turn = this.#turns.get(saga.id) ?? { saga, held: 0, wanted: 0, isLate: false };
       if (!this.#turns.has(saga.id)) this.waiting.enter(saga.tenant);
@@ -339,7 +355,7 @@ export class ThrottleCount<Tx> {
       wanted,
       reserved,
       // The others must not stand back for a worker that has no slot to make a call.
-      isWaiting: wanted > 0 || (reserved === 0 && this.#hasWaiting),
+      isWaiting: wanted > 0 || (reserved <= this.#passable && this.#hasWaiting),
       rankMs: Math.min(...sagas.map((saga) => saga?.rankMs ?? NEVER)),
       tenant: this.waiting.soleTenant,
       served: this.lastGrant.served,
@@ -353,8 +369,10 @@ export class ThrottleCount<Tx> {
       const stored = await log.read(this.name);
 
       this.#reviewAll();
-      const trial = { ...this.#claimFor([]), wanted: this.#batch - this.#sum('held') };
-      this.#giveTurns(decideClaim(stored.count, trial, this.#now).granted - this.#sum('wanted'));
+      const passable = this.#passable;
+      const trial = { ...this.#claimFor([]), wanted: this.#batch + passable - this.#sum('held') };
+      const room = decideClaim(stored.count, trial, this.#now).granted - this.#sum('wanted');
+      this.#giveTurns(room, passable > 0);
 
       const [asking, nowMs] = [this.#isClosed ? [] : this.#asking(), this.#now];
       const claim = this.#claimFor(asking);
