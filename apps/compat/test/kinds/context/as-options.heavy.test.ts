@@ -49,6 +49,11 @@ async function open() {
     query: (_: object, __: string) => 12,
   };
   const prices = await own(await openMemoryGroup({ ...machine, clock })).leader();
+  const empty = saga('empty', async () => {});
+  const runner = own(
+    await openSagas({ store: await host.store('runs'), sagas: [empty], clock, random }),
+  );
+  await runner.start(empty, 'a');
 
   const calls: Record<string, Use> = {
     'Cache.fetch': (context) => newCache().fetch('a', () => 1, context),
@@ -62,6 +67,9 @@ async function open() {
     'run of transactions': (context) => db.run((tx) => tx.get('a'), context),
     'get of a transaction': (context) => db.run((tx) => Reflect.apply(tx.get, tx, ['a', context])),
     'Journal.read': (context) => journal.read(context)[Symbol.asyncIterator]().next(),
+    'Sagas.start': (context) => runner.start(empty, 'a', undefined, context),
+    'Sagas.describe': (context) => runner.describe('a', context),
+    'Sagas.find': (context) => runner.find(context),
     'query of a group': (context) => prices.query('tea', context),
     'propose of a group': (context) => prices.propose('tea', context),
     'get of a cluster': (context) => member.get('a', context),

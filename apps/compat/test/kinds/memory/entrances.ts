@@ -16,7 +16,7 @@ import { connectKv, openKv, serveKv } from '@ds/kv';
 import { DistributedLimiter, serveLimiters } from '@ds/ratelimit/distributed';
 import { openMultiLeader } from '@ds/replication';
 import { IdempotentCalls } from '@ds/resilience/idempotency';
-import { openSagas, saga } from '@ds/saga';
+import { openSagas, saga, throttle } from '@ds/saga';
 import { openJob, Pipeline } from '@ds/streams';
 import { Requests, type Transport } from '@ds/transport';
 import { openTransactions } from '@ds/txn';
@@ -131,6 +131,16 @@ export const BACKLOGS: Readonly<Record<string, Entrance>> = {
   'sleeping sagas': {
     covers: ['openSagas'],
     ...sagas(saga('job', (context) => context.sleep(DAY_MS))),
+  },
+  'tenants that wait for a throttle': {
+    readAhead: 280,
+    async open(host) {
+      const vendor = throttle('vendor', { limit: 1, per: 'day' });
+      const job = saga('job', (context) => context.step('send', { throttle: vendor, run() {} }));
+      const store = await host.store();
+      const runner = host.own(await openSagas({ store, ...portsOf(host), sagas: [job] }));
+      return (id) => runner.start(job, id, undefined, { tenant: id.slice(-64) });
+    },
   },
   'ended sagas': {
     covers: ['openSagas'],
