@@ -15,7 +15,7 @@ import type { Failover } from './failover.ts';
 
 export class SilentServers {
   readonly #probe: (server: NodeId) => Promise<unknown>;
-  /** The servers whose latest probe timed out. Each is skipped until it answers. */
+  /** The servers that have closed, or whose latest probe timed out. Each is skipped until it answers. */
   readonly #silent: FailingPeers;
   #pendingProbes = 0;
 
@@ -39,6 +39,11 @@ export class SilentServers {
       };
       this.#probe(server).then(settle, settle);
     }
+  }
+
+  /** Call it when `server` has said that it answers no more. */
+  closed(server: NodeId): void {
+    this.#silent.failed(server);
   }
 
   /** Call it when `server` has answered, connected or disconnected. */
