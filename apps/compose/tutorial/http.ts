@@ -18,7 +18,10 @@ const answerError: ErrorRequestHandler = (error, request, response, next) => {
   response.status(reason === 'not-found' ? 404 : 409).send(`${reason}\n`);
 };
 
-/** Serves until SIGTERM. Then requests get five seconds to end, and the parts five to close. */
+/** Running steps alone get five seconds, and a close that is cut short counts as a crash. */
+export const closeMs = 20_000;
+
+/** Serves until SIGTERM. Then requests get five seconds to end, and the parts `closeMs`. */
 export async function serve(port: number, routes: Router, parts: Pick<CloseStack, 'close'>) {
   const app = express().use(express.urlencoded(), routes, answerError);
   app.request.body = Object.freeze({}); // for a request without a form
@@ -26,5 +29,5 @@ export async function serve(port: number, routes: Router, parts: Pick<CloseStack
   await once(process, 'SIGTERM');
   setTimeout(() => server.closeAllConnections(), 5_000).unref();
   await server[Symbol.asyncDispose]();
-  await parts.close({ signal: AbortSignal.timeout(5_000) });
+  await parts.close({ signal: AbortSignal.timeout(closeMs) });
 }
