@@ -19,6 +19,14 @@ it('a catalog of format 1 is read, and written unchanged', () => {
   });
 });
 
+it("a forced shard's record names the epoch of the feed that may have lost changes", () => {
+  const bytes = readFileSync(new URL('../golden/forced-shard.catalog', import.meta.url));
+  const text = new Map(decodeCatalog(bytes, 'golden').entries).get('store/orders')!;
+  const { config, shards } = checkStoreRecord(JSON.parse(text).record);
+  expect(config!.feed!.epoch).toBe(1);
+  expect(shards.map(({ lostFeedEpoch }) => lostFeedEpoch)).toEqual([1]);
+});
+
 it('a damaged or truncated catalog is reported as corrupt', () => {
   const random = seededRandom(1, 'catalog');
   for (let round = 0; round < 200; round += 1) {
