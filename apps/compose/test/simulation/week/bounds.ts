@@ -60,8 +60,8 @@ function forgottenIn(absence: Absence, all: Absence[], calls: Call[], burst: num
   // The counts are only in the memory of two nodes, and both may be away.
   const overlaps = (other: Absence): boolean =>
     other !== absence && other.fromMs <= absence.fromMs && absence.fromMs < other.toMs;
-  if (all.some(overlaps)) return burst;
-  if (!absence.isCrash) return 0;
+  if (absence.cause === 'restore' || all.some(overlaps)) return burst;
+  if (absence.cause === 'plan') return 0;
 
   const isUncopied = ({ atMs }: Call): boolean =>
     atMs >= absence.fromMs - COPY_MS && atMs <= absence.fromMs + TOKEN_LEASE_MS;
@@ -77,7 +77,8 @@ function forgottenIn(absence: Absence, all: Absence[], calls: Call[], burst: num
  */
 export function checkTurns(ledger: Ledger): { turnsBesideFlood: number; maxOvertaking: number } {
   const { providerCalls, absences, rollbacksMs } = ledger;
-  const crashes = absences.filter(({ isCrash }) => isCrash);
+  // The workers in a backup have not closed, so a restore is like a crash of all.
+  const crashes = absences.filter(({ cause }) => cause !== 'plan');
   const awaitsTakeover = (atMs: number): boolean =>
     crashes.some(({ fromMs, toMs }) => atMs >= fromMs && atMs < toMs + TAKEOVER_MS);
 

@@ -137,7 +137,7 @@ export class Customers {
     }
   }
 
-  /** The overhead of a call is between 16 bytes and 16 KiB, and no document states it. */
+  /** A size from 16 bytes to 16 KiB below `limit`. The call's own overhead takes some of these over it. */
   #near(limit: number): number {
     return limit - Math.floor(Math.min(limit / 16, 2 ** (4 + 10 * this.#random())));
   }

@@ -77,7 +77,7 @@ export class Fleet {
     for (let done = 0; done < count; done += 1) {
       const outdated = () => this.nodes.filter((id) => this.#releases.get(id) !== release);
       const isDone = await this.#withOneOf(outdated, async (id) => {
-        const endAbsence = this.#ledger.beginAbsence(false);
+        const endAbsence = this.#ledger.beginAbsence('plan');
         await this.#stop(id);
         await this.sleep(500 * this.#random());
         await this.#start(id);
@@ -93,7 +93,7 @@ export class Fleet {
     await this.#withOneOf(
       () => this.nodes,
       async (id) => {
-        const endAbsence = this.#ledger.beginAbsence(true);
+        const endAbsence = this.#ledger.beginAbsence('crash');
         this.#end(id, drawOne(this.#random, ['process', 'random']));
         await this.sleep(drawOne(this.#random, [100, 1_500, 6_000]));
         await this.#start(id, false, this.#releases.get(id));
@@ -116,14 +116,14 @@ export class Fleet {
   /** Adds a node, and then retires another. */
   async replaceNode(): Promise<void> {
     const added = `node-${++this.#lastName}`;
-    const endJoin = this.#ledger.beginAbsence(false);
+    const endJoin = this.#ledger.beginAbsence('plan');
     await this.#holding([added], () => this.#start(added));
     endJoin();
 
     await this.#withOneOf(
       () => this.nodes.filter((id) => id !== added),
       async (id) => {
-        const endAbsence = this.#ledger.beginAbsence(false);
+        const endAbsence = this.#ledger.beginAbsence('plan');
         await this.callNode(({ ring }) => ring.remove(id));
         await this.#stop(id);
         this.#releases.delete(id);
@@ -138,7 +138,7 @@ export class Fleet {
     await this.#withOneOf(
       () => this.nodes,
       async (id) => {
-        const endAbsence = this.#ledger.beginAbsence(true);
+        const endAbsence = this.#ledger.beginAbsence('crash');
         this.#end(id, 'lost');
         await this.sleep(3_000 * this.#random());
         await this.callNode(({ ring }) => ring.remove(id));
@@ -174,8 +174,7 @@ export class Fleet {
     await this.until(() => this.nodes.every((id) => !this.#busy.has(id)));
     let forgotten = 0;
     await this.#holding([...this.nodes, ...founders], async () => {
-      // The backup's workers have not closed, and the limiter's counts are only in memory.
-      const endAbsences = this.nodes.map(() => this.#ledger.beginAbsence(true));
+      const endAbsence = this.#ledger.beginAbsence('restore');
       await Promise.all(this.nodes.map((id) => this.#stop(id)));
       await this.sleep(POLL_MS);
       forgotten = this.#ledger.forgetSince(beganMs);
@@ -193,7 +192,7 @@ export class Fleet {
 
       for (const id of this.nodes) if (!founders.includes(id)) this.#releases.delete(id);
       await Promise.all(founders.map((id) => this.#start(id, 'ring')));
-      for (const endAbsence of endAbsences) endAbsence();
+      endAbsence();
     });
     await this.until(() => this.#websStarting === 0);
     await this.#replaceWebs();

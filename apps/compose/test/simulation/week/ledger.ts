@@ -20,9 +20,9 @@ export interface Call {
   readonly atMs: number;
 }
 
-/** A time in which a node is stopping, down or starting, or is joining or leaving. */
+/** A time in which a node is stopping, down or starting, or is joining or leaving. A restore stops all. */
 export interface Absence {
-  readonly isCrash: boolean;
+  readonly cause: 'plan' | 'crash' | 'restore';
   readonly fromMs: number;
   /** Infinity while it lasts. */
   toMs: number;
@@ -66,8 +66,8 @@ export class Ledger {
   }
 
   /** Returns the function that ends the absence. */
-  beginAbsence(isCrash: boolean): () => void {
-    const absence = { isCrash, fromMs: this.#world.now, toMs: Number.POSITIVE_INFINITY };
+  beginAbsence(cause: Absence['cause']): () => void {
+    const absence = { cause, fromMs: this.#world.now, toMs: Number.POSITIVE_INFINITY };
     this.absences.push(absence);
     return () => void (absence.toMs = this.#world.now);
   }
