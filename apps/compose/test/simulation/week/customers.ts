@@ -26,6 +26,8 @@ const MAX = {
   sagaIdBytes: 200,
   tenantBytes: 64,
 };
+/** A request that is this far below its limit must not be refused for its size. */
+const MAX_OVERHEAD_BYTES = 2 ** 16;
 /** How the shop may decline an ordinary request, and one that is too large. */
 const DECLINED =
   /^(sold-out|not-found|held|paying|sold|released|unknown-command|SAGA_(COMPENSATED|PARKED|UNKNOWN_DEFINITION))$/;
@@ -95,28 +97,28 @@ export class Customers {
     }
   }
 
-  /** Each comes near a limit, from either side. The shop must keep it whole, or refuse it. */
-  readonly nearLimits: readonly (() => Promise<unknown>)[] = [
-    () => this.#register(this.#name('long-email'), this.#near(MAX.keyBytes)),
-    async () => {
-      const length = this.#near(MAX.messageBytes);
+  /** Each makes a request that is `margin` bytes below a limit, without its own overhead. */
+  readonly nearLimits: readonly (() => Promise<void>)[] = [
+    (margin: number) => this.#register(this.#name('long-email'), MAX.keyBytes - margin),
+    async (margin: number) => {
+      const length = MAX.messageBytes - margin;
       const event = { ...EVENTS[0], id: this.#name(`poster/${length}`), title: 'x'.repeat(length) };
       await this.#fleet.callNode(({ db }) => db.propose(['saveEvent', event]));
       this.#ledger.acknowledge('events', event.id);
     },
-    async () => {
+    async (margin: number) => {
       const account = this.#name('long-name').padEnd(MAX.tenantBytes, '#%');
       const hold = { account, id: 'x'.repeat(MAX.sagaIdBytes - account.length - 1) };
       await this.#register(account);
       await this.#hold(hold, 'festival');
-      return this.#checkOut(hold, 'good'.padEnd(this.#near(MAX.messageBytes), 'x'));
+      return this.#checkOut(hold, 'good'.padEnd(MAX.messageBytes - margin, 'x'));
     },
-    async () => {
+    async (margin: number) => {
       const account = this.#name('long-statement');
       // The result is stored with two quotes.
       const length = MAX.resultBytes - 2 - drawOne(this.#random, [0, 1, 1_000]);
       await this.#register(account);
-      const note = 'x'.repeat(this.#near(MAX.messageBytes));
+      const note = 'x'.repeat(MAX.messageBytes - margin);
       return this.#askForStatement({ account, length, note });
     },
     async () => {
@@ -128,18 +130,18 @@ export class Customers {
     },
   ].map((send) => () => this.#sendLarge(send));
 
-  async #sendLarge(send: () => Promise<unknown>): Promise<void> {
-    try {
-      if ((await send()) !== false) this.counts.largeKept += 1;
-    } catch (error) {
-      if (!TOO_LARGE.test(codeOf(error) ?? (error as Error).name)) throw error;
-      this.counts.tooLarge += 1;
+  /** Sends a smaller request after each refusal, so that the last is just within the limit. */
+  async #sendLarge(send: (margin: number) => Promise<unknown>): Promise<void> {
+    for (let margin = drawInteger(this.#random, 8, 24); ; margin *= 3) {
+      try {
+        if ((await send(margin)) !== false) this.counts.largeKept += 1;
+        return;
+      } catch (error) {
+        const isTooLarge = TOO_LARGE.test(codeOf(error) ?? (error as Error).name);
+        if (!isTooLarge || margin > MAX_OVERHEAD_BYTES) throw error;
+        this.counts.tooLarge += 1;
+      }
     }
-  }
-
-  /** A size from 16 bytes to 16 KiB below `limit`. The call's own overhead takes some of these over it. */
-  #near(limit: number): number {
-    return limit - Math.floor(Math.min(limit / 16, 2 ** (4 + 10 * this.#random())));
   }
 
   #name(kind: string): string {
