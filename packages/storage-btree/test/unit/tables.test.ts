@@ -165,38 +165,53 @@ it('tables share a store with its other keys, whatever its types', async () => {
   table<User>({ key: 'id', expires: 'email' });
 });
 
-it.each(['json', 'msgpack'] as const)(
-  'a range of %s with only an upper bound leaves out the tables, also before they are opened',
-  async (encoding) => {
+describe.each(['json', 'msgpack'] as const)('a range of %s with an upper bound', (encoding) => {
+  const refusal = { code: 'STORAGE_INVALID_RANGE', message: expect.stringContaining('gte: false') };
+
+  it('must not span tables and other keys, in any view of the store', async () => {
     const options = { fileSystem: new MemoryFileSystem(), encoding };
-    const old = { lt: 150 };
     const check = async (store: TypedBtree): Promise<void> => {
-      for (const remove of [
-        () => store.deleteRange(old),
-        () => store.write([{ type: 'deleteRange', lte: 100 }]),
-        () => store.transact((tx) => tx.deleteRange(old)),
-      ]) {
-        await store.put(100, 'old');
-        using snapshot = store.snapshot();
-        expect([...store.keys(old), ...snapshot.keys(old)]).toEqual([100, 100]);
-        await remove();
-        expect([store.countRange(old), store.countRange()]).toEqual([0, 3]);
+      await store.put(100, 'old');
+      using snapshot = store.snapshot();
+      const spanning = [{ lt: 150 }, { lte: 100 }, { gte: [], lt: 150 }, { gt: null, lt: 150 }];
+      for (const range of spanning) {
+        for (const call of [
+          () => store.deleteRange(range),
+          () => store.write([{ type: 'deleteRange', ...range }]),
+          () => store.transact((tx) => tx.deleteRange(range)),
+          () => store.transact((tx) => tx.range(range)),
+          () => store.keys({ ...range, prefix: [] }),
+          () => store.countRange(range),
+          () => snapshot.range(range),
+        ]) {
+          await expect(async () => call()).rejects.toMatchObject(refusal);
+        }
       }
+      const allowed = [{}, { gt: [null, ''] }, { prefix: [null], lt: 150 }, { lt: [null, 'z'] }];
+      expect(allowed.map((range) => store.countRange(range))).toEqual([4, 3, 3, 3]);
+      await store.deleteRange({ gte: false, lt: 150 });
+      expect([store.has(100), store.countRange()]).toEqual([false, 3]);
     };
 
-    const store = await openBtree('d', options);
-    const db = await openTables(store, { tables: { plain } });
+    const earlier = await openBtree('d', options);
+    await earlier.put(100, 'old');
+    await using reader = await openBtree('d', { ...options, readOnly: true });
+    const db = await openTables(typedStore(earlier.store, { encoding }), { tables: { plain } });
     await db.plain.put({ id: 1 });
-    await check(store);
+    await check(earlier);
+    reader.refresh();
+    expect(() => reader.keys({ lt: 150 })).toThrow('includes the tables');
     await db.close();
-    await using again = await openBtree('d', options);
-    await check(again);
+    await using withoutOpenTables = await openBtree('d', options);
+    await check(withoutOpenTables);
+  });
 
-    await using withoutTables = await openBtree('e', options);
-    await withoutTables.put([null, 'own'], 1);
-    expect(withoutTables.countRange(old)).toBe(1);
-  },
-);
+  it.each([null, 'own', { format: 1 }])('is free beside an own key of null: %o', async (value) => {
+    await using first = await openBtree('d', { fileSystem: new MemoryFileSystem(), encoding });
+    await first.put([null, ''], value);
+    expect([...typedStore(first.store, { encoding }).keys({ lt: 150 })]).toEqual([[null, '']]);
+  });
+});
 
 it('tables and fields may have the names of inherited properties', async () => {
   const odd = table<Record<string, string>>({ key: 'toString', indexes: ['constructor'] });

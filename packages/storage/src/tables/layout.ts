@@ -13,7 +13,7 @@
  */
 import { isDamage, StorageError } from '../errors.ts';
 import type { TypedReader } from '../typed/reader.ts';
-import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
+import { DECLARATIONS_KEY } from '../typed/table-keys.ts';
 import type { Scalar } from './definition.ts';
 
 const FORMAT = 1;

@@ -8,7 +8,7 @@
 import type { Clock } from '@ds/clock';
 import { arrayOf, flag, isPlainObject, messageOf, name, requireSync, text } from '@ds/internal';
 import type { TypedTransaction } from '../typed/reader.ts';
-import { DECLARATIONS_KEY } from '../typed/reserved-keys.ts';
+import { DECLARATIONS_KEY } from '../typed/table-keys.ts';
 import { IndexEntries } from './entries.ts';
 import { keyOf, type Parts, type Row, valuesOf } from './fields.ts';
 import {

@@ -5,8 +5,8 @@
 import { showKey } from '@ds/internal';
 import { isDamage } from '../errors.ts';
 import type { Entry, KeyValueStore } from '../key-value-store.ts';
-import { decodeKey, encodeKey, writtenAsRawBytes } from './keys.ts';
-import { DECLARATIONS_KEY, FIRST_TYPED, LOW } from './reserved-keys.ts';
+import { decodeKey, writtenAsRawBytes } from './keys.ts';
+import { FIRST_TYPED, LOW } from './reserved-keys.ts';
 import { isStructureKey } from './shared-structures.ts';
 import { decodeValue, type Encoding, encodingOfTag, wrongEncoding } from './values.ts';
 
@@ -31,18 +31,6 @@ export function checkContents(store: Sampled, encoding: Encoding): string | unde
 export function holdsOnlyTypedEntries(store: Sampled): boolean {
   const ends = [entryAtEnd(store, 'first'), entryAtEnd(store, 'last')];
   return ends.every((entry) => entry !== undefined && encodingOfEntry(entry) !== undefined);
-}
-
-/** Whether `openTables` has been called for this engine, in any process. */
-export function holdsTables(store: KeyValueStore): boolean {
-  if (!('transact' in store || 'refresh' in store)) return false;
-  const key = encodeKey(DECLARATIONS_KEY);
-  try {
-    return key.length <= store.maxKeyBytes && store.get(key) !== undefined;
-  } catch (error) {
-    if (isDamage(error)) return false;
-    throw error;
-  }
 }
 
 function entryAtEnd(store: Sampled, end: 'first' | 'last'): Entry | undefined {
