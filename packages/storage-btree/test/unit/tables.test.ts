@@ -243,7 +243,8 @@ it('the tables are empty and usable after their store is cleared', async () => {
 it.each(['lost', 'replaced by an older one'])(
   'a table whose layout a salvage has %s keeps its records, and gets new indexes',
   async (fate) => {
-    const { engine, open, fill, clock } = place();
+    const fileSystem = new MemoryFileSystem();
+    const { engine, open, fill, clock } = place(fileSystem);
     await fill(3, (id) => ({ email: `${id}` }));
     const store = await engine();
     const older = store.get([null, 'users']);
@@ -252,6 +253,8 @@ it.each(['lost', 'replaced by an older one'])(
     await store.delete([null, 'users', 0, 0]);
     await db.close();
 
+    const reader = await openBtree('d', { fileSystem, readOnly: true });
+    await expect(openTables(reader, { tables: { users } })).rejects.toThrow('has lost its layout');
     await using again = await open({ tables: { users } });
     expect(idsOf(again.users.find({}, { orderBy: 'email' }))).toEqual([1, 2]);
     await again.users.put({ id: 5, email: '0' });
