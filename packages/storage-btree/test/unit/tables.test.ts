@@ -262,6 +262,17 @@ it.each(['lost', 'replaced by an older one'])(
   },
 );
 
+it('a lost layout is not repaired with a key that only some records fit', async () => {
+  const { engine, open, fill } = place();
+  await fill(3, (id) => ({ until: Math.min(id, 1) }));
+  const store = await engine();
+  await store.delete([null, 'users']);
+  const wrong = { users: table<User>({ key: 'until' }) };
+  await expect(openTables(store, { tables: wrong })).rejects.toThrow('declared key [until]');
+  await using db = await open({ tables: { users: plain } });
+  expect(idsOf(db.users.find())).toEqual([0, 1, 2]);
+});
+
 describe('a build', () => {
   it('reports the keys of the first hundred duplicates, and counts the rest', async () => {
     const { open, fill, problems } = place();

@@ -122,6 +122,25 @@ export function repairedLayout(
 }
 
 /**
+ * Without a layout, only the records show which fields are the key. A repair that stored a wrong key
+ * would hide them from `get`, and lock out the program that declares the right one.
+ * @throws {StorageError} `STORAGE_FORMAT` unless every record is stored under its values of `key`
+ */
+export async function checkRecordKeys(
+  store: TypedReader,
+  table: string,
+  key: readonly string[],
+): Promise<void> {
+  const prefix = [null, table, RECORDS];
+  for await (const entry of store.range({ prefix })) {
+    const values = key.map((field) => Object(entry.value)[field]);
+    if (areEqual(entry.key as Scalar[], [...prefix, ...values])) continue;
+    const message = `the table '${table}' has lost its layout, and its records are not stored under the declared key [${key.join(', ')}]; declare the key that it had`;
+    throw new StorageError('STORAGE_FORMAT', message);
+  }
+}
+
+/**
  * Returns the layout that has the indexes which `members` declare, or `layout` itself if it has
  * exactly those.
  */
