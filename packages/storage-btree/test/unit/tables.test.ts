@@ -394,6 +394,26 @@ describe('expiry', () => {
     await close(await open({ tables: { users } }));
   });
 
+  it('keeps its handler through the rebuild after a salvage, which finds a lost entry', async () => {
+    const { engine, open, clock } = place();
+    const expired: number[] = [];
+    const onExpire = { users: (_: unknown, { id }: User) => void expired.push(id) };
+    const store = await engine();
+    const db = await openTables(store, { tables: { users }, onExpire, clock });
+    for (const id of [1, 2]) await db.users.put({ id, email: `${id}`, until: 100 });
+    await store.delete([null, 'users', 0, 1]);
+    await store.deleteRange({ prefix: [null, 'users', 3] });
+    expect(() => db.users.get({ email: '1' })).toThrow("delete the key [null, 'users']");
+    await db.close();
+    clock.advance(100);
+
+    const salvaged = await engine();
+    await salvaged.delete([null, 'users']);
+    await expect(openTables(salvaged, { tables: { users } })).rejects.toThrow('onExpire has none');
+    await using rebuilt = await open({ tables: { users }, onExpire });
+    expect([expired, rebuilt.users.get({ email: '1' })]).toEqual([[2], undefined]);
+  });
+
   it('reports older records whose time is text', async () => {
     const { open, fill, problems } = place();
     await fill(2, () => ({ until: '2020-01-01' }));
