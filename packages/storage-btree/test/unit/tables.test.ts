@@ -218,6 +218,31 @@ describe.each(['json', 'msgpack'] as const)('a range of %s with an upper bound',
   });
 });
 
+it.each(['json', 'msgpack'] as const)(
+  'a write of %s that waits for a bulk load has the argument of its call',
+  async (encoding) => {
+    const store = await openBtree('d', { fileSystem: new MemoryFileSystem(), encoding });
+    const posts = table<{ id: number; tags: unknown[] }>({ key: 'id' });
+    await using db = await openTables(store, { tables: { posts } });
+    const loaded = store.bulkLoad([{ key: 'own', value: 1 }]);
+    const post = { id: 1, tags: ['a'] as unknown[] };
+    const identity = { id: 2 };
+    const writes = [
+      db.posts.put(post),
+      db.posts.put({ id: 2, tags: [] }),
+      db.posts.delete(identity),
+    ];
+    post.tags[0] = Symbol();
+    const invalid = db.posts.put(post);
+    Object.assign(post, { id: 3, tags: [] });
+    identity.id = 1;
+
+    await expect(invalid).rejects.toMatchObject({ code: 'STORAGE_INVALID_VALUE' });
+    await Promise.all([loaded, ...writes]);
+    expect(db.posts.find()).toEqual([{ id: 1, tags: ['a'] }]);
+  },
+);
+
 it('tables and fields may have the names of inherited properties', async () => {
   const odd = table<Record<string, string>>({ key: 'toString', indexes: ['constructor'] });
   await using db = await place().open({ tables: { constructor: odd } });
