@@ -12,6 +12,8 @@ it.each(plantedTables)('the scenario of tables detects that $name', async (bug) 
   const options = { firstSeed: KNOWN[bug.name] ?? 1, seeds: BUDGET, signal, progress() {} };
   expect(await findTablesBug(bug, options)).toMatchObject({
     caught: true,
-    message: expect.stringMatching(/differs from a scan|was delivered|left over|overdue/),
+    message: expect.stringMatching(
+      /differs from a scan|was delivered|left over|overdue|wrong clock|has ended/,
+    ),
   });
 });

@@ -43,6 +43,14 @@ export const plantedTables: readonly PlantedTables[] = [
     name: 'a call sees the records whose time has passed',
     patch: { file: GROUP, find: 'tables.views(store, now,', replace: 'tables.views(store, 0,' },
   },
+  {
+    name: 'a member trusts its own clock',
+    patch: {
+      file: 'packages/raft/src/member/api/group-clock.ts',
+      find: 'agree(ownMs, otherMs) ? ownMs',
+      replace: 'true ? ownMs',
+    },
+  },
 ];
 
 export function findTablesBug(

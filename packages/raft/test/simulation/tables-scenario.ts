@@ -1,7 +1,8 @@
 /**
  * A group with tables, whose three generated versions declare different indexes. While a client writes,
  * members crash and restart with any version, so deploys pause and roll back. Members are also cut off,
- * added and removed. In the end the group is backed up, and restored under another name and version.
+ * added and removed, and their wall clocks jump. In the end the group is backed up, and restored under
+ * another name and version.
  *
  * It checks:
  *  1. Every answer of an index equals a scan of the same state, in a command and in any member's query.
@@ -10,6 +11,7 @@
  *  4. The table ends equal to the client's model, so each command took effect once, also after a wait.
  *  5. A count always agrees with the records that expire with a handler. Without one, none is seen late.
  *  6. The members end equal, with only the indexes that they declare, and an idle group writes nothing.
+ *  7. One wrong clock gives no call a wrong time, and ends no live session.
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -30,6 +32,10 @@ const FOUNDERS = ['a', 'b', 'c'];
 const NODES = [...FOUNDERS, 'd'];
 const USERS = 300;
 const EVENTS = 10;
+const START_MS = Date.UTC(2031);
+const DAY_MS = 86_400_000;
+/** It outlasts every run. */
+const LONG_SESSION = { id: -2, until: START_MS + DAY_MS };
 const INDEXES = [['colour'], ['size'], ['colour', 'size']] as const;
 
 interface User {
@@ -81,6 +87,8 @@ function rulesOf({ indexes, isUnique }: Version, counts: { waits: number }) {
     }
     if (held(db) !== db.holds.find().length) faults.push('the count differs from the holds');
     if (db.sessions.find().some(({ until }) => until <= now)) faults.push('a session is overdue');
+    if (Math.abs(now - START_MS) > DAY_MS) faults.push('a call has the time of a wrong clock');
+    if (!db.sessions.get({ id: LONG_SESSION.id })) faults.push('a live session has ended');
     return faults;
   }
 
@@ -88,6 +96,7 @@ function rulesOf({ indexes, isUnique }: Version, counts: { waits: number }) {
     check,
     fill(db: Writer, users: User[]) {
       for (const user of users) db.users.put(user);
+      db.sessions.put(LONG_SESSION);
     },
     save(db: Writer, wish: Wish) {
       db.users.put({ ...wish, writes: (db.users.get({ id: wish.id })?.writes ?? 0) + 1 });
@@ -113,6 +122,7 @@ export interface TablesRun {
   readonly waits: number;
   readonly duplicates: number;
   readonly memberChanges: number;
+  readonly clockJumps: number;
   /** The snapshots that a running member has installed. */
   readonly transfers: number;
   readonly events: number;
@@ -120,7 +130,7 @@ export interface TablesRun {
 
 export async function runTables(seed: number): Promise<TablesRun> {
   const { network, disk } = drawFaults(seededRandom(seed, 'faults'));
-  const world = new World({ seed, network, disk, wallMs: Date.UTC(2031) });
+  const world = new World({ seed, network, disk, wallMs: START_MS });
   const random = seededRandom(seed, 'program');
   const below = (bound: number) => Math.floor(random() * bound);
   const pick = <T>(list: readonly T[]) => list[below(list.length)]!;
@@ -134,7 +144,14 @@ export async function runTables(seed: number): Promise<TablesRun> {
   const members = new Map<string, Member>();
   const model = new Map<number, User>();
   const problems: string[] = [];
-  const counts = { answers: 0, waits: 0, duplicates: 0, memberChanges: 0, transfers: 0 };
+  const counts = {
+    answers: 0,
+    waits: 0,
+    duplicates: 0,
+    memberChanges: 0,
+    clockJumps: 0,
+    transfers: 0,
+  };
 
   async function open(host: NodeEnvironment, version: Version): Promise<Member> {
     const { self, transport, fileSystem, clock, random } = host;
@@ -206,6 +223,17 @@ export async function runTables(seed: number): Promise<TablesRun> {
     if (status === 'fulfilled') counts.memberChanges += 1;
   }
 
+  /** Sets the clock of the leader or of `id` a year off for a second. That node may restart with it. */
+  async function jumpClock(id: string): Promise<void> {
+    const wrong = pick([id, (await settledLeader()).self]);
+    const byMs = pick([365, -365]) * DAY_MS;
+    world.node(wrong).clock.step(byMs);
+    if (below(3) === 0) await deploy(wrong, deployed.get(wrong)!);
+    await world.runFor(1_000);
+    world.node(wrong).clock.step(-byMs);
+    counts.clockJumps += 1;
+  }
+
   /** The group has been left alone, so its expiries and builds must come to an end. */
   async function checkAtRest(ids: readonly string[]): Promise<void> {
     await world.runFor(8_000);
@@ -222,12 +250,13 @@ export async function runTables(seed: number): Promise<TablesRun> {
       assert.deepEqual(await run(query(['users'])), expected, 'the table differs from the model');
       assert.deepEqual([...machine.range()], [...first.machine.range()], 'the members differ');
     }
-    // Beside the users and their entries: the count, four layouts and the declarations.
+    // Beside the users and their entries: the count, four layouts, the declarations, and the long
+    // session with its entry.
     // The value `true` marks the address of old duplicates.
     const keys = [...typedReader(first.machine).range()].filter(
       ({ value }) => value !== true,
     ).length;
-    assert.equal(keys, model.size * (1 + entries) + 6, 'keys are missing or left over');
+    assert.equal(keys, model.size * (1 + entries) + 8, 'keys are missing or left over');
     await world.runFor(2_000);
     assert.equal(first.status().lastIndex, lastIndex, 'an idle group writes');
   }
@@ -258,8 +287,9 @@ export async function runTables(seed: number): Promise<TablesRun> {
 
     for (let event = 0; event < EVENTS && isBusy; event += 1) {
       const id = pick(NODES);
-      const kind = below(6);
+      const kind = below(7);
       if (kind === 0) await changeMembers();
+      else if (kind === 2) await jumpClock(id);
       else if (kind === 1) world.partition([[id], [...NODES.filter((each) => each !== id), 'web']]);
       else await deploy(id, pick(versions));
       await world.runFor(kind === 1 ? 2_000 : below(300));

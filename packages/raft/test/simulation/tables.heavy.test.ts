@@ -12,6 +12,7 @@ simulation(
         'waits',
         'duplicates',
         'memberChanges',
+        'clockJumps',
         'transfers',
       ] as const) {
         expect(

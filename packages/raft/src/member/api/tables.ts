@@ -7,7 +7,6 @@
  * code stay equal. A step begins with a byte that no JSON text begins with. A leader without tables
  * therefore refuses it, and never passes it to an `execute` that expects the user's commands.
  */
-import type { Clock } from '@ds/clock';
 import { isPromise, pooledText } from '@ds/internal';
 import {
   StorageError,
@@ -22,9 +21,10 @@ import type { TableSet, TableStep } from '@ds/storage/internal';
 import { messageOf, type RaftError } from '../../errors.ts';
 import { CommandRefusal } from '../../refusal.ts';
 import { CODECS } from '../codec.ts';
+import type { BackgroundParts } from '../service/leader-task.ts';
 import type { MemberMachine } from '../state/member-machine.ts';
 import type { StateOptions } from '../state/member-state.ts';
-import { type ExpiryClockParts, expiryClock } from './expiry-clock.ts';
+import type { GroupClock } from './group-clock.ts';
 import { INDEX_BUILDING } from './index-waits.ts';
 import type { CommandContext, Commands, NamedRules, Queries } from './named-calls.ts';
 
@@ -50,18 +50,20 @@ class StepCommand {
 
 export interface GroupTablesParts {
   readonly tables: TableSet;
-  readonly clock: Clock;
+  readonly time: GroupClock;
   readonly members: () => readonly string[];
 }
 
 /** Returns the rules that run `named` on the tables, and the steps of their upkeep. */
 export function rulesOnTables(
   named: NamedRules,
-  { tables, clock, members }: GroupTablesParts,
+  { tables, time, members }: GroupTablesParts,
 ): Pick<StateOptions, 'execute' | 'query' | 'decodeCommand'> {
+  const clock = time.ofExpiry;
+
   function call(run: NamedRules['execute'], store: TypedReader, asked: unknown): unknown {
-    const now = clock.now();
-    const context = { now, store };
+    const context = { now: time.now(), store };
+    const now = Math.min(context.now, clock.now());
     let unfinished: unknown;
     const db = tables.views(store, now, (error) => (unfinished = error));
     try {
@@ -98,7 +100,7 @@ function refusal(code: string, cause: unknown): CommandRefusal {
   return new CommandRefusal(code, { message: messageOf(cause) });
 }
 
-export interface UpkeepParts extends ExpiryClockParts {
+export interface UpkeepParts extends BackgroundParts {
   readonly machine: MemberMachine;
   /** Through this member's client, which finds the leader and retries without end. */
   readonly propose: (command: Uint8Array, options: { signal: AbortSignal }) => Promise<Uint8Array>;
@@ -109,7 +111,7 @@ export interface UpkeepParts extends ExpiryClockParts {
  * @throws {StorageError} `STORAGE_FORMAT` if a table is stored under another key than it declares
  */
 export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
-  const { node, machine, stopped: signal, warn } = parts;
+  const { node, machine, clock, stopped: signal, warn } = parts;
   const state = typedReader(machine);
   if (!machine.isRestoring) tables.checkKeys(state);
 
@@ -119,7 +121,7 @@ export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
     return leader !== undefined && members.includes(node.self) && !machine.isRestoring;
   };
   const upkeep = tables.upkeep({
-    ...{ self: node.self, clock: expiryClock(parts), signal, leads, report: warn },
+    ...{ self: node.self, clock, signal, leads, report: warn },
     state: () => (isCurrent() ? state : undefined),
     members: () => node.status().members,
     run: async (step) =>
