@@ -38,6 +38,7 @@ const commands = {
       return 'taken';
     }
   },
+  remove: (db: Db, id: number) => db.users.delete({ id }),
   now: (_db: Db, _: undefined, { now }: TablesContext) => now,
   move(db: Db, _: undefined, { store }: TablesContext) {
     for (const { key, value } of [...store.range({ prefix: ['user'], limit: 100 })]) {
@@ -226,10 +227,10 @@ it('a failing onExpire backs off, is reported once, and holds up no other record
 });
 
 describe('a leader without the onExpire of another member deletes nothing', () => {
-  const without = code({ expires: 'until' });
+  const without = code({ expires: 'until', unique: ['email'] });
   const withHandler = {
     ...without,
-    onExpire: { users: (db: Db, { id }: User) => db.users.put({ id, city: 'handled' }) },
+    onExpire: { users: (db: Db, { id }: User) => db.users.put({ id: -id, city: 'handled' }) },
   };
 
   async function halfDeployed() {
@@ -237,10 +238,12 @@ describe('a leader without the onExpire of another member deletes nothing', () =
     const { world, members, problems, settle, deploy } = running;
     await deploy('b', withHandler);
     await world.runFor(1_000);
-    await settle(members.a!.propose(['save', [{ id: 1, until: 1 }]]));
+    const expired = { id: 1, email: 'x', until: 1 };
+    await settle(members.a!.propose(['save', [expired]]));
     await world.runFor(2_000);
     expect(problems).toEqual([expect.stringMatching(/^a: .*'b' has an onExpire/)]);
-    expect(await settle(members.b!.query(['byId', 1]))).toEqual({ id: 1, until: 1 });
+    expect(await settle(members.b!.query(['byId', 1]))).toEqual(expired);
+    expect(await settle(members.a!.query(['byId', 1]))).toBeUndefined();
     return running;
   }
 
@@ -248,7 +251,23 @@ describe('a leader without the onExpire of another member deletes nothing', () =
     const { world, members, settle } = await halfDeployed();
     await settle(members.a!.node.transferLeadership('b'));
     await world.runFor(1_000);
-    expect(await settle(members.b!.query(['byId', 1]))).toEqual({ id: 1, city: 'handled' });
+    expect(await settle(members.b!.query(['byId', -1]))).toEqual({ id: -1, city: 'handled' });
+  });
+
+  it.each([
+    ['takes the unique value', ['register', { id: 2, email: 'x' }]],
+    ['reuses the key', ['register', { id: 1 }]],
+    ['deletes the record', ['remove', 1]],
+  ])('and a command that %s waits for that leader', async (_, command) => {
+    const { world, members, settle, deploy } = await halfDeployed();
+    let isDone = false;
+    const outcome = members.c!.propose(command as never).finally(() => (isDone = true));
+    await world.runFor(2_000);
+    await settle(members.c!.propose(['save', [{ id: 3, email: 'y' }]]));
+    expect(isDone).toBe(false);
+    expect(await settle(members.b!.query(['byId', 1]))).toMatchObject({ until: 1 });
+    await deploy('a', withHandler);
+    await settle(outcome);
   });
 
   it.each(['rolled back', 'removed'])('until that member is %s', async (remedy) => {
@@ -318,8 +337,10 @@ describe('with clocks that differ', () => {
       'on a follower': (running) => step(running, 'c'),
       async 'on a member that starts with it, and then leads'(running) {
         step(running, 'c');
-        await running.deploy('c', { ...rules, electionPriority: 1 });
-        await running.settle(running.members.a!.node.transferLeadership('c'));
+        for (const id of FOUNDERS) {
+          await running.deploy(id, { ...rules, electionPriority: Number(id === 'c') });
+        }
+        await running.until(() => running.members.c!.status().role === 'leader');
       },
     };
 

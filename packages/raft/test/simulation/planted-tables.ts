@@ -44,6 +44,10 @@ export const plantedTables: readonly PlantedTables[] = [
     patch: { file: GROUP, find: 'tables.views(store, now,', replace: 'tables.views(store, 0,' },
   },
   {
+    name: 'a command removes an expired record whose handler the leader lacks',
+    patch: { file: VIEW, find: 'this.#options.beforeRemovingExpired?.();', replace: '' },
+  },
+  {
     name: 'a member trusts its own clock',
     patch: {
       file: 'packages/raft/src/member/api/group-clock.ts',

@@ -1,8 +1,8 @@
 /**
- * A group with tables, whose three generated versions declare different indexes. While a client writes,
- * members crash and restart with any version, so deploys pause and roll back. Members are also cut off,
- * added and removed, and their wall clocks jump. In the end the group is backed up, and restored under
- * another name and version.
+ * A group with tables, whose three generated versions declare different indexes and handlers. While a
+ * client writes, members crash and restart with any version, so deploys pause and roll back. Members are
+ * also cut off, added and removed, and their wall clocks jump. In the end the group is backed up, and
+ * restored under another name and version.
  *
  * It checks:
  *  1. Every answer of an index equals a scan of the same state, in a command and in any member's query.
@@ -12,6 +12,7 @@
  *  5. A count always agrees with the records that expire with a handler. Without one, none is seen late.
  *  6. The members end equal, with only the indexes that they declare, and an idle group writes nothing.
  *  7. One wrong clock gives no call a wrong time, and ends no live session.
+ *  8. Every expired seat is freed by its handler, although some leaders lack that.
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -30,6 +31,8 @@ import { collect, finish, restore, runOn } from './backup-scenario.ts';
 
 const FOUNDERS = ['a', 'b', 'c'];
 const NODES = [...FOUNDERS, 'd'];
+/** It is never removed, and always has the handler of seats, so that this stays declared. */
+const KEEPER = 'c';
 const USERS = 300;
 const EVENTS = 10;
 const START_MS = Date.UTC(2031);
@@ -49,23 +52,26 @@ interface User {
 interface Version {
   readonly indexes: readonly (typeof INDEXES)[number][];
   readonly isUnique: boolean;
+  readonly freesSeats: boolean;
 }
 
 type Wish = Omit<User, 'writes'>;
 type Timed = { id: number; until: number };
 
-function rulesOf({ indexes, isUnique }: Version, counts: { waits: number }) {
+function rulesOf({ indexes, isUnique, freesSeats }: Version, counts: { waits: number }) {
   const tables = {
     users: table<User>({ key: 'id', indexes, unique: isUnique ? ['email'] : [] }),
     holds: table<Timed>({ key: 'id', expires: 'until' }),
     sessions: table<Timed>({ key: 'id', expires: 'until' }),
+    seats: table<Timed & { seat: number }>({ key: 'id', unique: ['seat'], expires: 'until' }),
     counts: table<{ name: string; value: number }>({ key: 'name' }),
   };
   type Writer = TableWriters<typeof tables>;
   type Reader = TableReaders<typeof tables>;
 
-  const held = (db: Reader) => db.counts.get({ name: 'held' })?.value ?? 0;
-  const count = (db: Writer, by: number) => db.counts.put({ name: 'held', value: held(db) + by });
+  const held = (db: Reader, name = 'held') => db.counts.get({ name })?.value ?? 0;
+  const count = (db: Writer, by: number, name = 'held') =>
+    db.counts.put({ name, value: held(db, name) + by });
 
   /** Returns what is wrong. It catches every error, as careless code would. */
   function check(db: Reader, like: Wish, { now }: CommandContext): string[] {
@@ -108,9 +114,22 @@ function rulesOf({ indexes, isUnique }: Version, counts: { waits: number }) {
       count(db, 1);
       db.sessions.put({ id, until: now + 400 });
     },
+    take(db: Writer, { id, seat }: { id: number; seat: number }, { now }: CommandContext) {
+      if (db.seats.get({ id }) || db.seats.get({ seat })) return;
+      db.seats.put({ id, seat, until: now + 300 });
+      count(db, 1, 'taken');
+    },
   };
-  const queries = { check, users: (db: Reader) => db.users.find() };
-  return { tables, commands, queries, onExpire: { holds: (db: Writer) => count(db, -1) } };
+  const queries = {
+    check,
+    users: (db: Reader) => db.users.find(),
+    taken: (db: Reader) => held(db, 'taken'),
+  };
+  const onExpire = {
+    holds: (db: Writer) => count(db, -1),
+    ...(freesSeats && { seats: (db: Writer) => count(db, -1, 'taken') }),
+  };
+  return { tables, commands, queries, onExpire };
 }
 
 type Rules = ReturnType<typeof rulesOf>;
@@ -139,6 +158,7 @@ export async function runTables(seed: number): Promise<TablesRun> {
   const versions = Array.from({ length: 3 }, () => ({
     indexes: INDEXES.filter(() => below(2) === 0),
     isUnique: below(2) === 0,
+    freesSeats: below(2) === 0,
   }));
   const deployed = new Map<string, Version>();
   const members = new Map<string, Member>();
@@ -162,7 +182,7 @@ export async function runTables(seed: number): Promise<TablesRun> {
       ...{ snapshotEveryEntries: 32, compactionTailEntries: 4 },
       openStore: openLsmStore,
       onProblem: (problem: string) => void problems.push(problem),
-      ...rulesOf(version, counts),
+      ...rulesOf(self === KEEPER ? { ...version, freesSeats: true } : version, counts),
     });
     member.subscribe(({ type }) => (counts.transfers += Number(type === 'reset')));
     return member;
@@ -217,7 +237,10 @@ export async function runTables(seed: number): Promise<TablesRun> {
     const outside = NODES.find((id) => !current.includes(id));
     const change = outside
       ? ({ type: 'voter', id: outside } as const)
-      : ({ type: 'remove', id: pick(current.filter((id) => id !== node.self)) } as const);
+      : ({
+          type: 'remove',
+          id: pick(current.filter((id) => id !== node.self && id !== KEEPER)),
+        } as const);
     // It fails if leadership is lost, or while another change is under way.
     const [{ status }] = await run(Promise.allSettled([node.changeMembers([change])]));
     if (status === 'fulfilled') counts.memberChanges += 1;
@@ -246,17 +269,18 @@ export async function runTables(seed: number): Promise<TablesRun> {
     for (const id of ids) {
       const { query, machine } = members.get(id)!;
       await run(expectAgreement(query(['check', wishFor(0)])));
+      assert.equal(await run(query(['taken'])), 0, 'a seat has expired without its handler');
       const expected = [...model.values()].sort((one, other) => one.id - other.id);
       assert.deepEqual(await run(query(['users'])), expected, 'the table differs from the model');
       assert.deepEqual([...machine.range()], [...first.machine.range()], 'the members differ');
     }
-    // Beside the users and their entries: the count, four layouts, the declarations, and the long
+    // Beside the users and their entries: two counts, five layouts, the declarations, and the long
     // session with its entry.
     // The value `true` marks the address of old duplicates.
     const keys = [...typedReader(first.machine).range()].filter(
       ({ value }) => value !== true,
     ).length;
-    assert.equal(keys, model.size * (1 + entries) + 8, 'keys are missing or left over');
+    assert.equal(keys, model.size * (1 + entries) + 10, 'keys are missing or left over');
     await world.runFor(2_000);
     assert.equal(first.status().lastIndex, lastIndex, 'an idle group writes');
   }
@@ -271,6 +295,9 @@ export async function runTables(seed: number): Promise<TablesRun> {
       model.set(id, { ...wishFor(id), email: `${id}`, writes: 0 });
     await run(client.propose(['fill', [...model.values()]]));
 
+    // Every member stores its declaration meanwhile.
+    await world.runFor(2_000);
+
     let isBusy = true;
     const repeat = async (pauseMs: number, call: (round: number) => Promise<unknown>) => {
       for (let round = 0; isBusy; round += 1) {
@@ -281,6 +308,7 @@ export async function runTables(seed: number): Promise<TablesRun> {
     const load = Promise.all([
       repeat(60, () => write(client)),
       repeat(500, (round) => client.propose(['hold', round])),
+      repeat(300, () => client.propose(['take', { id: below(3), seat: below(3) }])),
       repeat(600, () => expectAgreement(client.propose(['check', wishFor(0)]))),
     ]);
     load.catch(() => (isBusy = false));
@@ -304,6 +332,9 @@ export async function runTables(seed: number): Promise<TablesRun> {
       }
     }
     isBusy = false;
+    for (const [id, version] of deployed) {
+      if (!version.freesSeats) await deploy(id, { ...version, freesSeats: true });
+    }
     await run(load);
     await run(client.propose(['hold', -1]));
     const last = await settledLeader();
@@ -321,7 +352,10 @@ export async function runTables(seed: number): Promise<TablesRun> {
     await run(expectAgreement(clone.query(['check', wishFor(0)])));
     await checkAtRest(['clone']);
 
-    const unexpected = problems.filter((problem) => problem.includes('will be tried again'));
+    const unexpected = problems.filter(
+      (problem) =>
+        problem.includes('will be tried again') && !problem.includes('finish the deploy'),
+    );
     assert.deepEqual(unexpected, []);
     return { ...counts, events: EVENTS };
   } finally {

@@ -154,7 +154,7 @@ function expire(
   if (table?.expires === undefined) return;
   const { expires } = table;
   const handler = set.handlers.get(name);
-  if (handler === undefined) checkNeedsNoHandler(store, name, members());
+  set.checkMayRemoveExpired(store, name, { members });
   const now = clock.now();
   const view = new TableView(store, name, table);
 
@@ -166,7 +166,7 @@ function expire(
     if (handler === undefined) continue;
 
     let unfinished: Error | undefined;
-    const db = set.views(store, now, (error) => (unfinished = error));
+    const db = set.views(store, now, { members, onUnfinished: (error) => (unfinished = error) });
     requireSync('onExpire', handler(db as never, record), 'it runs in a transaction');
     // The handler has caught the error, and gone on without its answer.
     if (unfinished !== undefined) throw unfinished;
@@ -175,24 +175,6 @@ function expire(
     if (typeof nextTime === 'number' && nextTime <= time) {
       throw new RangeError(`onExpire must put a record back with a later ${expires}, or with none`);
     }
-  }
-}
-
-/**
- * During a deploy, a leader may lack the handler that another member's commands rely on, as to free the
- * seats of a hold. Nothing could run it after the deletion, so the record waits for a leader that has it.
- */
-function checkNeedsNoHandler(
-  store: TypedTransaction,
-  table: string,
-  members: readonly string[],
-): void {
-  for (const { member, tables } of readDeclarations(store)) {
-    const hasHandler = tables.some((each) => each.name === table && each.hasExpiryHandler);
-    if (!hasHandler || !members.includes(member)) continue;
-    throw new Error(
-      `'${member}' has an onExpire for it, and the leader has none; finish the deploy`,
-    );
   }
 }
 

@@ -1,5 +1,6 @@
 /**
- * Lets a call wait for an index that is being built, on members and clients alike.
+ * Lets a call wait for an index that is being built, on members and clients alike. A write that would
+ * remove an expired record waits in the same way for a leader that has the table's `onExpire`.
  *
  * The member refuses such a call (tables.ts), and the caller's process repeats it after a pause. A
  * command's refusal is committed like any other, so the repetition is a new command, and still takes
@@ -11,7 +12,7 @@ import type { CallOptions } from '../../clients/client.ts';
 import { setCause } from '../../clients/client-errors.ts';
 import { messageOf } from '../../errors.ts';
 
-/** The `refusalCode` of a call that has met an unfinished index. */
+/** The `refusalCode` of a call that has met an unfinished index, or a missing handler. */
 export const INDEX_BUILDING = '$index-building';
 
 const FIRST_PAUSE_MS = 50;

@@ -65,7 +65,7 @@ export function rulesOnTables(
     const context = { now: time.now(), store };
     const now = Math.min(context.now, clock.now());
     let unfinished: unknown;
-    const db = tables.views(store, now, (error) => (unfinished = error));
+    const db = tables.views(store, now, { members, onUnfinished: (error) => (unfinished = error) });
     try {
       const result = run(db, asked, context);
       // The user's code may have caught the error, and taken it for a duplicate or a missing record.
