@@ -3,6 +3,7 @@ import { sleep } from '@ds/clock';
 import { expect, it } from 'vitest';
 import { type SagaContext, saga, throttle } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
+import { sharedJournal } from './shared-journal.ts';
 
 type Kind = 'work' | 'shared' | 'keyed';
 
@@ -69,4 +70,29 @@ it('at a shared throttle, while the keys of another wait too', async () => {
   const big = [...(await start('big', 20, 'shared')), ...(await start('big', KEYS, 'keyed'))];
   // After its first grant, the count would make way for the keys.
   await expectOnlySmallFirst(big, await start('small', 3, 'shared'));
+});
+
+it('at a free worker, although many tenants wait for the slots of a full one', async () => {
+  let calls = 0;
+  const job = saga('job', (ctx: SagaContext, ms: number) => {
+    const run = (): Promise<void> => {
+      calls += 1;
+      return sleep(place.clock, ms);
+    };
+    return ctx.step('call', { throttle: SHARED, run });
+  });
+  const { place, join } = await sharedJournal();
+  const { clock } = place;
+  const full = await join([job], { maxRunning: 10 });
+  const free = await join([job], { maxRunning: 10 });
+
+  for (let n = 0; n < 120; n += 1) {
+    await place.until(full.start(job, `long ${n}`, 5_000 + 83 * n, { tenant: `t${n % 30}` }));
+  }
+  await clock.run(5_000);
+  for (let n = 0; n < 250; n += 1) await place.until(free.start(job, `short ${n}`, 10));
+  await clock.run(5_000);
+  calls = 0;
+  await clock.run(20_000);
+  expect(calls).toBeGreaterThan(0.9 * 200);
 });

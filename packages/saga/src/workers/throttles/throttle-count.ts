@@ -355,7 +355,7 @@ export class ThrottleCount<Tx> {
       wanted,
       reserved,
       // The others must not stand back for a worker that has no slot to make a call.
-      isWaiting: wanted > 0 || (reserved <= this.#passable && this.#hasWaiting),
+      isWaiting: wanted > 0 || (reserved === 0 && this.#hasWaiting),
       rankMs: Math.min(...sagas.map((saga) => saga?.rankMs ?? NEVER)),
       tenant: this.waiting.soleTenant,
       served: this.lastGrant.served,
