@@ -63,7 +63,13 @@ export class SnapshotSource {
         backup?.maxBytes ?? MAX_PART_BYTES,
       );
       // A repair has a shorter timeout, so its parts do not grow beyond one chunk.
-      readAhead(outgoing, backup ? maxBytes : 1);
+      try {
+        readAhead(outgoing, backup ? maxBytes : 1);
+      } catch (error) {
+        // A generator that has thrown is done, which a repeated request would take for the end.
+        this.#release(key);
+        throw error;
+      }
       outgoing.sent = outgoing.rest.subarray(0, maxBytes);
       outgoing.rest = outgoing.rest.subarray(outgoing.sent.length);
       outgoing.offset += outgoing.sent.length;

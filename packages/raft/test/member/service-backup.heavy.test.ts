@@ -121,6 +121,25 @@ it.each([
   await expect(done(collect(ofJob(name, 500)))).rejects.toThrow(message);
 });
 
+it('a backup fails if a member cannot read its state beyond the first part', async () => {
+  const { world, on, done, ofJob } = await service({ hasRing: false });
+  world.crash('callers');
+  for (const id of NODES) {
+    const { machine } = on(id).x;
+    const snapshot = machine.snapshot.bind(machine);
+    vi.spyOn(machine, 'snapshot').mockImplementation(() => ({
+      ...snapshot(),
+      *chunks() {
+        yield new Uint8Array(1_000);
+        throw new Error('a block is corrupt');
+      },
+    }));
+  }
+  for (const backup of [ofJob('x'), backupRaftMember(on('a').x)]) {
+    await expect(done(collect(backup))).rejects.toThrow(/the backup is incomplete/);
+  }
+});
+
 it('the later groups keep their snapshots while the reader is slow', async () => {
   const { world, on, done, ofJob } = await service();
   world.crash('callers');

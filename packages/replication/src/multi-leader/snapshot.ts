@@ -43,6 +43,7 @@ export class OutgoingSnapshot {
   readonly #pages: Generator<Uint8Array, undefined>;
   #index = 0;
   #page: Uint8Array | undefined;
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(replica: Replica) {
     this.vector = [...replica.versions.entries.values()];
@@ -53,8 +54,15 @@ export class OutgoingSnapshot {
 
   /** The current page again, or the next one. Null after the last. */
   page(index: number): Uint8Array | null {
+    if (this.#failure) throw this.#failure.error;
     if (index === this.#index + 1) {
-      this.#page = this.#pages.next().value;
+      try {
+        this.#page = this.#pages.next().value;
+      } catch (error) {
+        // A generator that has thrown is done, which a repeated request would take for the end.
+        this.#failure = { error };
+        throw error;
+      }
       this.#index = index;
     }
     if (index !== this.#index) throw new RangeError(`page ${index} was requested out of order`);

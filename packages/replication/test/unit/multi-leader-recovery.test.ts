@@ -1,6 +1,6 @@
 import { type Batch, StorageError, type WriteOptions } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { MultiLeader } from '../../src/index.ts';
 import { DATA, STAGED } from '../../src/multi-leader/format.ts';
 import { Leaders } from './leaders.ts';
@@ -110,6 +110,33 @@ it('a snapshot that a full disk interrupts is never visible, and completes later
   state = 'freed';
   await until(() => b.status().keys === 1);
   expect([await read(b, 'k'), kinds(b)]).toEqual(['v', []]);
+});
+
+it('a snapshot whose source fails to read is never installed in part', async () => {
+  let failures = 0;
+  const store = new MemoryStore();
+  c.stores.set('a', store);
+  const a = await c.start('a', '', { maxLogBytes: 1 });
+  for (let n = 0; n < 40; n += 1) await a.put(`k${n}`, new Uint8Array(20_000));
+  const range = store.range.bind(store);
+  const damage = vi.spyOn(store, 'range').mockImplementation((bounds) => ({
+    ...range(bounds),
+    *[Symbol.iterator]() {
+      for (const [at, entry] of [...range(bounds)].entries()) {
+        if (at === 30) {
+          failures += 1;
+          throw new StorageError('STORAGE_CORRUPT', 'a block is corrupt');
+        }
+        yield entry;
+      }
+    },
+  }));
+  const b = await c.start('b', 'a');
+  await until(() => failures > 1 || b.status().keys > 0);
+  expect(b.status().keys).toBe(0);
+
+  damage.mockRestore();
+  await until(() => b.status().keys === 40);
 });
 
 it('reports the changes that a restore has lost, until they return', async () => {
