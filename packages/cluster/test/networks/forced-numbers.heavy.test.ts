@@ -1,9 +1,13 @@
 /** A forced promotion loses writes, whose versions and positions programs still hold. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ShardWork } from '../../../raft-store/src/alter/shard-work.ts';
+import { ShardMachine } from '../../../raft-store/src/replica/machine.ts';
+import { changeKey } from '../../../raft-store/src/replica/shard-state.ts';
 import type { StoreChanges } from '../../src/index.ts';
 import { FIVE, Network } from './network.ts';
 
 const OPTIONS = { encoding: 'json' } as const;
+const EXPIRED = { code: 'CLUSTER_POSITION_EXPIRED' };
 
 /** A store whose replica on `survivor` has missed everything since the first put. */
 async function storeWithLaggingReplica(shards: number) {
@@ -23,6 +27,13 @@ async function storeWithLaggingReplica(shards: number) {
     return versions;
   };
 
+  const loseMajority = async (): Promise<void> => {
+    for (const id of lost) world.crash(id);
+    world.restart(survivor);
+    await world.runFor(5_000);
+    for (const id of lost) await network.run(operator.remove(id));
+  };
+
   await putAll(0);
   await world.runFor(500);
   world.crash(survivor);
@@ -33,12 +44,12 @@ async function storeWithLaggingReplica(shards: number) {
     keys,
     putAll,
     alter: (changes: StoreChanges) => network.run(operator.stores.alter('s', changes)),
-    async force(): Promise<void> {
-      for (const id of lost) world.crash(id);
-      world.restart(survivor);
-      await world.runFor(5_000);
-      for (const id of lost) await network.run(operator.remove(id));
-      await network.run(operator.stores.promote('s', survivor, { force: true }));
+    survivor,
+    operator,
+    loseMajority,
+    async force(options: { readonly shard?: number } = {}): Promise<void> {
+      await loseMajority();
+      await network.run(operator.stores.promote('s', survivor, { force: true, ...options }));
     },
     /** Waits for a new replica, and then stops the survivor. */
     async failOver(): Promise<void> {
@@ -77,7 +88,7 @@ describe('after a forced promotion', () => {
     const { network, store, keys } = site;
     const current = async () => (await firstOf(store.changes({ from: 'now' }))).position!;
     const keyAfter = (after: string) => firstOf(store.changes({ after }));
-    // The survivor must still build this index, although the feed gets a later configuration.
+    // The survivor misses this alteration too.
     await site.alter({ indexes: { byN: { fields: ['n'], scope: 'local' } } });
     await site.putAll(1);
     const lost = await network.run(current());
@@ -87,12 +98,102 @@ describe('after a forced promotion', () => {
 
     await site.putAll(2);
     await site.putAll(3);
-    const expired = { code: 'CLUSTER_POSITION_EXPIRED' };
-    await expect(network.run(keyAfter(lost))).rejects.toMatchObject(expired);
+    // A shard that has kept its quorum may yield its changes first.
+    const resumed = Array.fromAsync(store.changes({ after: lost }));
+    await expect(network.run(resumed)).rejects.toMatchObject(EXPIRED);
 
     const fresh = await network.run(current());
     await network.run(store.put('new', { n: 4 }));
     await site.failOver();
     expect(await network.run(keyAfter(fresh))).toMatchObject({ key: 'new' });
+  });
+
+  it('the positions expire although the survivor is killed before the catalog knows', async () => {
+    await using site = await storeWithLaggingReplica(1);
+    const { network, store, operator, survivor } = site;
+    await site.putAll(1);
+    const { position } = await network.run(firstOf(store.changes({ from: 'now' })));
+    await site.loseMajority();
+
+    const stop = new AbortController();
+    const options = { force: true, signal: stop.signal };
+    const promotion = Promise.allSettled([operator.stores.promote('s', survivor, options)]);
+    await network.world.runFor(15);
+    network.world.crash(survivor);
+    stop.abort();
+    expect(await network.run(promotion)).toMatchObject([{ status: 'rejected' }]);
+    expect((await network.run(operator.stores.list()))[0]!.shards[0]!.members).toHaveLength(3);
+    network.world.restart(survivor);
+    await network.world.runFor(8_000);
+
+    await site.putAll(2);
+    await site.putAll(3);
+    const resumed = firstOf(store.changes({ after: position }));
+    await expect(network.run(resumed)).rejects.toMatchObject(EXPIRED);
+  });
+
+  it('the positions expire while another shard still lacks its quorum', async () => {
+    await using site = await storeWithLaggingReplica(4);
+    const { network, store } = site;
+    await site.putAll(1);
+    const { position } = await network.run(firstOf(store.changes({ from: 'now' })));
+    await site.force({ shard: 0 });
+
+    const writes = Array.from({ length: 40 }, (_, at) => store.put(`new/${at}`, {}));
+    const outcomes = await network.run(Promise.allSettled(writes));
+    expect(new Set(outcomes.map(({ status }) => status)).size).toBe(2);
+    const resumed = Array.fromAsync(store.changes({ after: position }));
+    await expect(network.run(resumed)).rejects.toMatchObject(EXPIRED);
+  });
+
+  it.each([
+    ['before its commit is cancelled', false],
+    ['after its commit completes', true],
+  ])('a move %s, and the survivor keeps all its writes', async (_, isCommitted) => {
+    await using site = await storeWithLaggingReplica(1);
+    const { network, store, operator, survivor, keys } = site;
+    const { world } = network;
+    world.restart(survivor);
+    await network.run(operator.stores.settle());
+    onTestFinished(() => void vi.restoreAllMocks());
+    const skips = vi.spyOn(ShardMachine.prototype, 'skipLostNumbers');
+
+    // The writes come after the first replay, and the move then waits for the promotion.
+    const { replay } = ShardWork.prototype;
+    const [written, promoted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    let isFirst = true;
+    vi.spyOn(ShardWork.prototype, 'replay').mockImplementation(async function (
+      this: ShardWork,
+      ...args
+    ) {
+      if (!isFirst || !isCommitted) {
+        if (!isCommitted) await writeOnce();
+        await promoted.promise;
+      }
+      const offset = await replay.apply(this, args);
+      await writeOnce();
+      return offset;
+    });
+    async function writeOnce(): Promise<void> {
+      if (!isFirst) return;
+      isFirst = false;
+      await Promise.all(keys.map((key) => store.put(key, { n: 1 })));
+      written.resolve();
+    }
+    const altering = Promise.allSettled([operator.stores.alter('s', { shards: 2 })]);
+    await network.run(written.promise);
+    await world.runFor(1_000);
+    world.crash(survivor);
+    await site.force();
+    promoted.resolve();
+
+    const [outcome] = await network.run(altering);
+    expect(outcome.status).toBe(isCommitted ? 'fulfilled' : 'rejected');
+    for (const key of keys) expect((await network.run(store.get(key)))!.value).toEqual({ n: 1 });
+
+    await world.runFor(3_000);
+    const forced = (skips.mock.contexts as ShardMachine[]).find(({ state }) => state.shard === 0)!;
+    const abandoned = { gte: changeKey(0), lt: changeKey(forced.state.counters.logStart) };
+    expect([...forced.reader.range(abandoned)]).toEqual([]);
   });
 });

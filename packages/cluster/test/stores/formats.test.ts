@@ -19,12 +19,10 @@ it('a catalog of format 1 is read, and written unchanged', () => {
   });
 });
 
-it("a forced shard's record names the epoch of the feed that may have lost changes", () => {
+it("a shard's record keeps a field that this release does not know", () => {
   const bytes = readFileSync(new URL('../golden/forced-shard.catalog', import.meta.url));
   const text = new Map(decodeCatalog(bytes, 'golden').entries).get('store/orders')!;
-  const { config, shards } = checkStoreRecord(JSON.parse(text).record);
-  expect(config!.feed!.epoch).toBe(1);
-  expect(shards.map(({ lostFeedEpoch }) => lostFeedEpoch)).toEqual([1]);
+  expect(checkStoreRecord(JSON.parse(text).record).shards).toMatchObject([{ lostFeedEpoch: 1 }]);
 });
 
 it('a damaged or truncated catalog is reported as corrupt', () => {

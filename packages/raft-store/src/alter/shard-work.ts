@@ -157,9 +157,10 @@ export class ShardWork {
         offset,
         0,
       );
-      // A forced promotion has lost acknowledged writes. After the commit point, the copies stay.
+      // A forced promotion may have lost writes that are already copied, which cancels the move. After
+      // the commit point, the copies stay, and the move takes what the survivor has.
       if (offset > logEnd && config.previous) break;
-      if (offset < logStart || offset > logEnd) {
+      if ((offset < logStart || offset > logEnd) && !config.previous) {
         throw new KvError(
           'KV_CORRUPT',
           `shard ${source} has lost changes, as after a forced promotion`,
@@ -172,7 +173,8 @@ export class ShardWork {
         target,
         changes.filter(({ key }) => key !== SPACE.config),
       );
-      offset += changes.length;
+      // The new log of a forced shard follows its abandoned entries.
+      offset = changes.length > 0 ? offset + changes.length : Math.max(offset, logStart);
       if (offset < end) await done(changes.length);
     }
     return offset;

@@ -5,7 +5,7 @@
  * - Recovers the transactions that have been prepared for too long.
  * - Aborts the barriers of a backup whose lease has expired.
  * - Deletes the keys whose TTL has passed (expirer.ts).
- * - Trims the change log to its retention.
+ * - Trims the change log to its retention, and deletes the entries that a forced promotion has abandoned.
  * - Deletes the outcomes that dead coordinators have left.
  */
 
@@ -15,7 +15,7 @@ import type { Committer } from '../coordinator/committer.ts';
 import type { Router } from '../coordinator/router.ts';
 import { decode } from '../format/codec.ts';
 import { readChange } from '../format/items.ts';
-import type { Key } from '../format/keys.ts';
+import { bytesOf, type Key, SPACE } from '../format/keys.ts';
 import type { Transaction } from '../format/operations.ts';
 import { ABORTED } from '../format/outcomes.ts';
 import { isInLayout } from '../format/placement.ts';
@@ -38,7 +38,7 @@ const TRIM_CHANGES = 1_000;
 /** Earlier replicas ignore the upper bound of a trim. */
 const BOUNDED_TRIM_RELEASE = 7;
 
-type Task = 'expire' | 'trim' | 'outcomes';
+type Task = 'expire' | 'trim' | 'abandoned' | 'outcomes';
 
 export class Janitor {
   readonly #server: ShardServer;
@@ -53,6 +53,8 @@ export class Janitor {
   readonly #expirer: Expirer;
   /** The end of the change log when its oldest entry was found to be dated in the future. */
   #misdated: { readonly logEnd: number; readonly seenMs: number } | undefined;
+  /** Where abandoned entries of the change log may begin; undefined once there are none. */
+  #abandonedFrom: Key | undefined = SPACE.change;
 
   constructor(
     server: ShardServer,
@@ -77,6 +79,7 @@ export class Janitor {
     if (this.#expirer.isDue()) this.#start('expire', () => this.#expirer.run());
     if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
     else this.#trimMisdated(nowMs);
+    this.#trimAbandoned();
     if (nowMs < this.#outcomesDueMs) return;
     this.#outcomesDueMs = nowMs + OUTCOME_INTERVAL_MS;
     this.#start('outcomes', () => this.#forgetOldOutcomes());
@@ -205,6 +208,21 @@ export class Janitor {
     this.#start('trim', () =>
       batcher.submit({ ...step, argument: Number.MAX_SAFE_INTEGER }, deadlineMs),
     );
+  }
+
+  /** A forced promotion reopens the replica, so no entries are abandoned after a search has found none. */
+  #trimAbandoned(): void {
+    const { state, reader, isApplying } = this.#server.machine;
+    const { isMoving, epoch } = state.config!;
+    if (this.#abandonedFrom === undefined || isMoving || isApplying) return;
+    const lt = changeKey(state.counters.logStart);
+    const [first] = reader.range({ gte: bytesOf(this.#abandonedFrom), lt, limit: 1 });
+    const lower = (this.#abandonedFrom = first && byteString(first.key));
+    if (lower === undefined) return;
+
+    const step = { type: 'sweep', task: 'trim', epoch, lower, upper: '', argument: 0 } as const;
+    const { batcher } = this.#router.route(state.shard);
+    this.#start('abandoned', () => batcher.submit(step, this.#router.begin().deadlineMs));
   }
 
   /**

@@ -104,14 +104,20 @@ export class ShardMachine implements StateMachine {
   }
 
   /**
-   * A forced promotion may have lost writes, whose versions programs still hold. If new writes got them
-   * again, a stale conditional write would succeed. This runs before the survivor starts, because the
-   * calls that have waited for it are the first to write.
+   * A forced promotion may have lost writes, whose versions and offsets in the change log programs still
+   * hold. If new writes got them again, a stale conditional write would succeed, and a feed would skip
+   * changes. So both continue at unused numbers. This runs before the survivor starts, because the calls
+   * that have waited for it are the first to write.
+   *
+   * The change log begins anew, which expires every earlier position. Its former entries are *abandoned*:
+   * a move that is past its commit still replays them, and then the janitor deletes them.
    */
-  skipLostVersions(changes: Transaction): void {
+  skipLostNumbers(changes: Transaction): void {
     const { state } = this;
-    const sequence = unusedIndex(state.counters.sequence, this.#clock.now()).number;
-    state.counters.sequence = state.lastDeletion = this.visibleSequence = sequence;
+    const { counters } = state;
+    const unused = (last: number): number => unusedIndex(last, this.#clock.now()).number;
+    counters.sequence = state.lastDeletion = this.visibleSequence = unused(counters.sequence);
+    counters.logStart = counters.logEnd = unused(counters.logEnd);
     state.saveCounters(changes);
   }
 

@@ -131,13 +131,23 @@ function backfill(
 /**
  * Deletes entries of the change log from before `beforeMs`, and reports how many. It is refused
  * during a move, which needs the whole log.
+ *
+ * With `lower`, it deletes entries that a forced promotion has abandoned instead. Such a step has a
+ * `beforeMs` of 0, so a replica of 0.16.0 deletes nothing.
  */
 function trim(
   { config, counters }: ShardState,
   changes: Transaction,
-  { argument: beforeMs, upper }: Sweep,
+  { argument: beforeMs, lower, upper }: Sweep,
 ): Outcome<'sweep'> {
   if (config!.isMoving) return STALE;
+  if (lower !== '') {
+    const abandoned = { gte: bytesOf(lower), lt: changeKey(counters.logStart), limit: SWEEP_KEYS };
+    const keys = Array.from(changes.range(abandoned), ({ key }) => key);
+    for (const key of keys) changes.delete(key);
+    return { status: 'swept', count: keys.length, next: undefined };
+  }
+
   const bounds = { gte: changeKey(counters.logStart), lt: changeKey(counters.logEnd) };
   const first = counters.logStart;
   for (const { key, value } of changes.range({ ...bounds, limit: SWEEP_KEYS })) {

@@ -87,8 +87,10 @@ export function writeChangePage(
 ): void {
   const { logStart, logEnd } = state.counters;
   const changes: Uint8Array[] = [];
-  if (offset >= logStart && offset < logEnd) {
-    const bounds = { gte: changeKey(offset), lt: changeKey(logEnd), limit: MAX_CHANGES };
+  // A move also reads the entries that a forced promotion has abandoned, before `logStart`.
+  if ((offset >= logStart || state.config?.isMoving) && offset < logEnd) {
+    const end = Math.min(logEnd, offset + MAX_CHANGES);
+    const bounds = { gte: changeKey(offset), lt: changeKey(end) };
     let bytes = 0;
     for (const { value } of reader.range(bounds)) {
       bytes += value.length;

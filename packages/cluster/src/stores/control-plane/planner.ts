@@ -55,7 +55,6 @@ export class Planner {
       if (this.#isShrinkDue(store)) this.#start('shrink', () => this.#shrink(store));
       if (isUpgradeDue(store, layout))
         this.#start(`upgrade ${store.id}`, () => this.#upgrade(store));
-      if (isNewFeedDue(store)) this.#start(`feed ${store.id}`, () => this.#renewFeed(store));
       if (isRepairDue(store, layout)) this.#start('repair', () => this.#beginRepair(store));
       if (!store.isReady) this.#start(store.id, () => this.#create(store));
       // One store at a time, because each plan counts the replicas of all.
@@ -114,28 +113,6 @@ export class Planner {
       return isDue ? { release: commonRelease(layout) } : undefined;
     };
     return reconfigure(host, store, changeOf, host.closed);
-  }
-
-  /**
-   * A forced shard gives the offsets of its lost changes to new ones, which a consumer that has read the
-   * lost ones would skip. So the feed gets a new epoch, which expires every earlier position.
-   */
-  async #renewFeed(store: StoreRecord): Promise<void> {
-    const host = this.#host;
-    const router = host.hosted(store.id)?.raft?.store.router;
-    // A survivor that has missed an alteration repeats its steps when it finds itself behind the
-    // record (catch-up.ts of `@ds/raft-store`). A later configuration would hide that from it.
-    for (let shard = 0; shard < store.config!.layout.shards; shard += 1) {
-      const epoch = (await router?.describe(shard))?.config?.epoch ?? 0;
-      if (epoch < store.config!.epoch) return;
-    }
-
-    const changeOf = (latest: StoreRecord) => {
-      if (latest.pending || !isNewFeedDue(latest)) return undefined;
-      const { feed, epoch } = latest.config!;
-      return { feed: { ...feed!, epoch: epoch + 1 } };
-    };
-    await reconfigure(host, store, changeOf, host.closed);
   }
 
   /** Begins an alteration that changes nothing, and so only gives the indexes their missing entries. */
@@ -215,11 +192,6 @@ function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layo
   if (!isReady || config === undefined || alteration !== undefined) return false;
   const release = commonRelease(layout);
   return release !== undefined && (config.release ?? 0) < release;
-}
-
-function isNewFeedDue({ config, alteration, shards }: StoreRecord): boolean {
-  const feed = alteration ? undefined : config?.feed;
-  return feed !== undefined && shards.some(({ lostFeedEpoch = 0 }) => lostFeedEpoch >= feed.epoch);
 }
 
 function isRepairDue(store: StoreRecord, layout: Layout): boolean {
