@@ -1,6 +1,6 @@
 /**
  * The hash ring that assigns callers' buckets to gateways: those of the settings, without the ones that
- * have said that they are closing, or that another gateway has excluded because they do not answer.
+ * have said that they are closing. A gateway that is merely unreachable stays, because it may be serving.
  *
  * Gateways have no coordinator, so they tell each other their *roster* whenever it changes, and when
  * they connect. It counts how often each gateway has left or joined, so an odd count means that it is out.
@@ -14,7 +14,6 @@
  * Each change is thus a new view, under which `@ds/ratelimit` moves the counts with their keys.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { systemClock } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
 import { integer, latestView, text } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
@@ -25,8 +24,6 @@ type Roster = readonly (readonly [name: string, count: number])[];
 const LIST_CHANGES = '';
 const FIRST_EPOCH = 1;
 const ANSWER_MS = 1_000;
-/** By then the new owners of a ring are active, unless they cannot be reached. */
-const SETTLING_MS = 2_000;
 
 function decodeRoster(plain: unknown): Roster {
   const isEntry = (entry: unknown): boolean =>
@@ -49,9 +46,6 @@ export class GatewayRing {
    * release, which accepts only the ring of all gateways in the first epoch.
    */
   readonly #hasRoster = new Map<string, boolean>();
-  /** The attempts to exclude a peer. Each stands until that peer answers, or any peer connects. */
-  readonly #exclusions = new Map<string, Promise<void>>();
-  #changedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -60,22 +54,13 @@ export class GatewayRing {
     this.#requests.serve((peer, roster) => this.#merge(peer, roster));
     // The subscription lasts as long as the transport.
     transport.onPeer(({ kind, peer }) => {
-      if (kind === 'up') {
-        this.#exclusions.clear();
-        void this.#exchangeWith(peer);
-      } else if (this.#hasRoster.delete(peer)) {
-        this.#buildRing();
-      }
+      if (kind === 'up') void this.#exchangeWith(peer);
+      else if (this.#hasRoster.delete(peer)) this.#buildRing();
     });
   }
 
   /** Undefined until {@link join} has ended, so that no bucket is used before its count is here. */
   readonly view = (): HashRing | undefined => (this.#state === 'starting' ? undefined : this.#ring);
-
-  /** Whether the ring has changed so recently that a new owner may not be active yet. */
-  get isSettling(): boolean {
-    return systemClock.monotonic() - this.#changedAtMs < SETTLING_MS;
-  }
 
   setNames(names: readonly string[]): void {
     if (isDeepStrictEqual(names, this.#names)) return;
@@ -100,54 +85,29 @@ export class GatewayRing {
     return this.#hasRoster.values().some(Boolean);
   }
 
-  /**
-   * Takes a gateway out of the ring if it does not answer, while at least half of the ring does. So a
-   * partition leaves at most two rings, however many parts it has.
-   *
-   * A gateway that some others can still reach hears of this from them, and joins again. It is not
-   * excluded a second time, or its keys would move back and forth for as long as the link is down.
-   */
-  async exclude(peer: string): Promise<void> {
-    if (peer === this.#transport.self) return;
-    await this.#exclusions.getOrInsertComputed(peer, async () => {
-      const reached = new Set([this.#transport.self, ...(await this.#exchange())]);
-      const { nodes } = this.#history.at(-1)!;
-      const hasHalf = 2 * nodes.filter((node) => reached.has(node)).length >= nodes.length;
-      if (hasHalf && !reached.has(peer) && !this.#isOut(peer)) this.#raise(peer);
-    });
-  }
-
   close(): void {
     this.#requests.close();
   }
 
-  /** Resolves with the peers that have answered. */
-  async #exchange(): Promise<string[]> {
-    const peers = [...this.#transport.peers()];
-    const answered = await Promise.all(peers.map((peer) => this.#exchangeWith(peer)));
-    return peers.filter((_, nth) => answered[nth]);
+  #exchange(): Promise<unknown> {
+    return Promise.all(Array.from(this.#transport.peers(), (peer) => this.#exchangeWith(peer)));
   }
 
-  async #exchangeWith(peer: string): Promise<boolean> {
-    const asking = this.#requests.request(peer, [...this.#roster], { timeoutMs: ANSWER_MS });
-    const [answer] = await Promise.allSettled([asking]);
-    if (answer.status === 'fulfilled') {
-      this.#merge(peer, answer.value);
-      return true;
-    }
-
-    // After a disconnection, the next connection repeats the exchange.
-    if (answer.reason.code === 'REQUEST_TIMED_OUT' && !this.#hasRoster.has(peer)) {
-      this.#hasRoster.set(peer, false);
-      this.#buildRing();
-    }
-    return false;
+  async #exchangeWith(peer: string): Promise<void> {
+    await this.#requests.request(peer, [...this.#roster], { timeoutMs: ANSWER_MS }).then(
+      (theirs) => this.#merge(peer, theirs),
+      (error) => {
+        // After a disconnection, the next connection repeats the exchange.
+        if (error.code !== 'REQUEST_TIMED_OUT' || this.#hasRoster.has(peer)) return;
+        this.#hasRoster.set(peer, false);
+        this.#buildRing();
+      },
+    );
   }
 
   #merge(peer: string, theirs: Roster): Roster {
     const wasSilent = this.#hasRoster.get(peer) === false;
     this.#hasRoster.set(peer, true);
-    this.#exclusions.delete(peer);
     if (wasSilent) this.#buildRing();
 
     const later = theirs.filter(([name, count]) => count > this.#countOf(name));
@@ -180,7 +140,6 @@ export class GatewayRing {
     const previous = this.#history.filter((view) => view.epoch === epoch - 1);
     // Gateways that all close at once still finish their requests.
     this.#history = [...previous, { epoch, nodes: open.length > 0 ? open : this.#names }];
-    this.#changedAtMs = systemClock.monotonic();
     this.#buildRing();
     void this.#exchange();
   }

@@ -3,25 +3,19 @@
  * gateway, which leases tokens to the others. A gateway leaves that ring before it closes, and joins it
  * again when it starts (gateway-ring.ts). The counts follow their keys.
  *
- * Refusing the callers of an unreachable owner would turn the loss of one gateway into an outage:
- *
- * - The counts of a long period have a copy at each key's successor. So the owner is excluded from the
- *   ring, and the calls wait for the successor, which continues from that copy.
- * - For a short period, or if the owner cannot be excluded, the other gateways divide one new limit among
- *   themselves.
+ * The ring does not change when an owner is unreachable. Refusing its callers would turn the loss of
+ * one gateway into an outage, so the other gateways divide one limit among themselves instead.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { sleep, systemClock } from '@ds/clock';
 import { type AsyncLimiter, type Decision, RateLimiter } from '@ds/ratelimit';
 import { DistributedLimiter, type LimiterService, serveLimiters } from '@ds/ratelimit/distributed';
-import { MAX_UNCOPIED_MS } from '@ds/ratelimit/internal';
 import type { Transport } from '@ds/transport';
 import type { Plan, Settings } from '../settings/settings.ts';
 import { GatewayRing } from './gateway-ring.ts';
 
 /** The time in which the other gateways notice a new ring, and pull the counts of their new keys. */
 const HAND_OVER_MS = 1_000;
-const RETRY_MS = 50;
 
 /**
  * The limiter of one plan. When a reload replaces it, the calls that are waiting for tokens from
@@ -98,25 +92,13 @@ export class Limits {
 
   /** Hands this gateway's buckets on. Its limiters keep deciding, with the other gateways' tokens. */
   async leave(): Promise<void> {
-    const hasSuccessor = await this.#ring.leave();
-    if (hasSuccessor && this.#limiters.size > 0) await sleep(systemClock, HAND_OVER_MS);
+    if ((await this.#ring.leave()) && this.#limiters.size > 0) await sleep(HAND_OVER_MS);
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#limiters.values()].map((limiter) => limiter.close()));
     await this.#service.close();
     this.#ring.close();
-  }
-
-  /** Resolves to whether to ask the ring again for a caller whose owner has not decided. */
-  async #awaitNewOwner({ policy }: PlanLimiter, caller: string): Promise<boolean> {
-    const owner = this.#ring.view()?.ownerOf(caller).node;
-    if (owner === undefined || policy.windowMs <= MAX_UNCOPIED_MS) return false;
-
-    await this.#ring.exclude(owner);
-    if (!this.#ring.isSettling) return false;
-    await sleep(systemClock, RETRY_MS);
-    return true;
   }
 
   #replace(old: PlanLimiter | undefined, name: string, bucket: Plan): PlanLimiter {
@@ -135,10 +117,7 @@ export class Limits {
         get policy() {
           return share().policy;
         },
-        decide: async (caller, cost) => {
-          const hasNewOwner = await this.#awaitNewOwner(limiter, caller);
-          return (hasNewOwner ? limiter : share()).decide(caller, cost);
-        },
+        decide: (caller, cost) => share().decide(caller, cost),
         peek: (caller, cost) => share().peek(caller, cost),
       },
     });

@@ -80,39 +80,26 @@ it('the share follows the number of gateways in the settings', async () => {
   expect(await allowedBy([limiterOf(limits, 5)])).toBe(5);
 });
 
-/** Gateways on one network, after 'ada' has used 15 of her 20 requests. The first is her owner. */
-async function connected(count: number) {
+it.each([2, 3])('among %i gateways, repeated partitions do not renew a limit', async (count) => {
   const network = new MemoryNetwork();
   const others = othersThanOwner(count);
-  const ids = [names(count).find((name) => !others.includes(name))!, ...others];
-  const limiters = ids.map((id) => {
-    const transport = network.join(id);
+  const owner = names(count).find((name) => !others.includes(name))!;
+  const limiters = [owner, ...others].map((name) => {
+    const transport = network.join(name);
     const limits = new Limits(transport, { isActivePassive: false });
     onTestFinished(() => limits.close().then(() => transport.close()));
     return limiterOf(limits, count);
   });
   await vi.advanceTimersByTimeAsync(3_000);
-  const decision = limiters[0]!.decide('ada', 15);
-  await vi.advanceTimersByTimeAsync(3_000);
-  expect((await decision).allowed).toBe(true);
-  const across = (side: number, action: 'cut' | 'heal'): void => {
-    for (const a of ids.slice(0, side)) for (const b of ids.slice(side)) network[action](a, b);
-  };
-  return { across, limiters };
-}
 
-it.each([2, 3, 5])('of %i gateways, the others continue the count of a lost one', async (count) => {
-  const { across, limiters } = await connected(count);
-  across(1, 'cut');
-  expect(await allowedBy(limiters.slice(1))).toBe(5);
-
-  across(1, 'heal');
-  await vi.advanceTimersByTimeAsync(3_000);
-  expect(await allowedBy(limiters)).toBe(0);
-});
-
-it('a minority of the gateways takes no bucket over, and allows only its share', async () => {
-  const { across, limiters } = await connected(5);
-  across(3, 'cut');
-  expect(await allowedBy(limiters.slice(3))).toBe(10);
+  const allowedByOwner = [];
+  for (let round = 0; round < 3; round += 1) {
+    for (const name of others) network.cut(owner, name);
+    const elsewhere = limiters[1]!.decide('ada');
+    allowedByOwner.push(await allowedBy(limiters.slice(0, 1)));
+    expect((await elsewhere).allowed).toBe(true);
+    for (const name of others) network.heal(owner, name);
+    await vi.advanceTimersByTimeAsync(5_000);
+  }
+  expect(allowedByOwner).toEqual([20, 0, 0]);
 });
