@@ -152,6 +152,20 @@ export async function crashForgetsNoPenalty(): Promise<void> {
   assert.deepEqual(new Set(await service.used(keys)), new Set([500]));
 }
 
+/** A call without a cost gives its key a slot, but no pace. There are enough keys for the table to grow. */
+export async function unusedBucketSpoilsNoCopies(event: 'crash' | 'move' = 'move'): Promise<void> {
+  await using service = await Service.start();
+  const keys = keysOf('a', 300);
+  const unused = keys.pop()!;
+  await service.settle(service.limiter().decide(keys.pop()!, { cost: 1, limit: 2 * LIMIT }));
+  await service.use(500, keys);
+  await service.use(0, [unused]);
+  await service.world.runFor(1_500);
+  if (event === 'crash') service.world.crash('a');
+  service.move('b', 'c');
+  assert.deepEqual(new Set(await service.used(keys)), new Set([500]));
+}
+
 /** The ring does not change. */
 export async function restartedOwnerPulls(): Promise<void> {
   await using service = await Service.start();

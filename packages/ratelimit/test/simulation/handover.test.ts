@@ -11,6 +11,10 @@ it('an older copy does not undo a refund', rules.refundOutlivesOlderCopy);
 it('nor does a copy from before a move undo a full refund', rules.fullRefundOutlivesLeftoverCopy);
 it('a crash forgets only the calls of its last second', rules.crashForgetsOneSecond);
 it('it forgets no earlier penalty of a new key', rules.crashForgetsNoPenalty);
+it.each(['move', 'crash'] as const)(
+  'with two limits, a call without a cost loses no counts in a %s',
+  (event) => rules.unusedBucketSpoilsNoCopies(event),
+);
 it('an owner that is closed and started again gets its counts back', rules.restartedOwnerPulls);
 it(
   'a successor that was disconnected gets the counts that it has missed',

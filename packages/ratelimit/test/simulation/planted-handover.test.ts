@@ -1,4 +1,5 @@
 /** Each rule of handover-rules.ts must notice its bug. handover.test.ts runs them without one. */
+import { posix } from 'node:path';
 import { importPatched } from '@ds/internal/planted';
 import { expect, it } from 'vitest';
 
@@ -42,6 +43,12 @@ const BUGS: Record<string, [rule: keyof Rules, file: string, find: string, repla
     ': this.copyAt(slot);',
     ': undefined;',
   ],
+  'a new slot has no pace': [
+    'unusedBucketSpoilsNoCopies',
+    '../algorithms/token-bucket.ts',
+    '.fill(this.#firstLimit, this.#paces.length)',
+    '',
+  ],
   'a successor is not asked for its copies': [
     'restartedOwnerPulls',
     'handover.ts',
@@ -82,7 +89,7 @@ const BUGS: Record<string, [rule: keyof Rules, file: string, find: string, repla
 };
 
 it.each(Object.entries(BUGS))('catches the bug: %s', async (_, [rule, file, find, replace]) => {
-  const patch = { file: `packages/ratelimit/src/leases/${file}`, find, replace };
+  const patch = { file: posix.join('packages/ratelimit/src/leases', file), find, replace };
   const patched = await importPatched<Rules>(RULES, patch);
   await expect(patched[rule]()).rejects.toMatchObject({ code: 'ERR_ASSERTION' });
 });
