@@ -33,7 +33,25 @@ const BUGS: Record<string, [rule: string, file: string, find: string, replace: s
   'a new leader trusts its own table': [
     'a leader that was cut off gets the counts and blocks that it has missed',
     'limiter-server.ts',
-    ' || changes > this.#changes',
+    ' || compareVersions(latest.version, this.#version) > 0',
+    '',
+  ],
+  'tables are compared by their changes alone': [
+    'a deposed leader with more changes does not erase the counts of its successor',
+    'limiter-server.ts',
+    'termA - termB || ',
+    '',
+  ],
+  'an election alone makes a table the latest': [
+    'a leader that is cut off as soon as it is elected erases no counts',
+    'limiter-server.ts',
+    'this.recoveredTerm = term;',
+    'this.recoveredTerm = this.#copiedTerm = term;',
+  ],
+  'only the receiver of a copy notes its term': [
+    'a leader that has lost its majority keeps the counts that a follower has missed',
+    'limiter-server.ts',
+    'this.#copiedTerm = Math.max(this.#copiedTerm, term);',
     '',
   ],
   'a page overtakes the changes that it includes': [

@@ -75,6 +75,13 @@ export class Service implements AsyncDisposable {
     for (const id of [...MEMBERS.filter((it) => it !== leader), leader]) await this.restart(id);
   }
 
+  /** Restarts a member with a long election timeout, so that another one wins the next election. */
+  async makeSlowToCampaign(id: string): Promise<void> {
+    await this.stop(id);
+    const raft = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 100 };
+    this.world.restart(id, this.cluster.opener({ raft }));
+  }
+
   async crashLeader(): Promise<void> {
     await this.world.runFor(200);
     this.world.crash(await this.leader());
@@ -141,9 +148,7 @@ export const RULES: Readonly<Record<string, () => Promise<void>>> = {
     const leader = await service.leader();
     const [fresh, holder] = MEMBERS.filter((id) => id !== leader) as [string, string];
     // The holder returns with a copy, and is slow to campaign.
-    await service.stop(holder);
-    const raft = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 100 };
-    world.restart(holder, service.cluster.opener({ raft }));
+    await service.makeSlowToCampaign(holder);
     await world.runFor(3_000);
     await service.stop(fresh);
     await service.crashLeader();
@@ -157,10 +162,7 @@ export const RULES: Readonly<Record<string, () => Promise<void>>> = {
     const { world, limiter } = service;
     const leader = await service.leader();
     const [behind, holder] = MEMBERS.filter((id) => id !== leader) as [string, string];
-    // The holder is slow to campaign.
-    await service.stop(holder);
-    const raft = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 100 };
-    world.restart(holder, service.cluster.opener({ raft }));
+    await service.makeSlowToCampaign(holder);
     await world.runFor(5_000);
 
     world.partition([[behind], [leader, holder, 'x']]);
@@ -170,6 +172,61 @@ export const RULES: Readonly<Record<string, () => Promise<void>>> = {
     world.heal();
     assert.equal(await service.leader(), behind);
     assert.deepEqual([await service.remaining(), await service.remaining('eve')], [5, 0]);
+  },
+
+  async 'a deposed leader with more changes does not erase the counts of its successor'() {
+    await using service = await Service.start();
+    const { world, limiter } = service;
+    const deposed = await service.leader();
+    const local = await service.run(
+      openRateLimiter(await service.cluster.member(deposed), 'api', DAILY),
+    );
+    await world.runFor(1_000);
+
+    world.partition([[deposed], [...MEMBERS.filter((id) => id !== deposed), 'x']]);
+    await service.run(Promise.all(Array.from({ length: 20 }, () => local.decide('bob'))));
+    await world.runFor(10_000);
+    await service.run(limiter.decide('ada', 15));
+    await service.run(limiter.block('eve', 3_600_000));
+    await service.crashLeader();
+    world.heal();
+    assert.deepEqual([await service.remaining(), await service.remaining('eve')], [5, 0]);
+  },
+
+  async 'a leader that is cut off as soon as it is elected erases no counts'() {
+    await using service = await Service.start();
+    const { world, limiter } = service;
+    const leader = await service.leader();
+    const [behind, holder] = MEMBERS.filter((id) => id !== leader) as [string, string];
+    await service.makeSlowToCampaign(holder);
+    await world.runFor(5_000);
+
+    world.partition([[behind], [leader, holder, 'x']]);
+    await service.run(limiter.decide('ada', 15));
+    await service.crashLeader();
+    world.heal();
+    assert.equal(await service.leader(), behind);
+    world.partition([[behind], [holder, 'x']]);
+    await world.runFor(10_000);
+    world.heal();
+    await service.leader();
+    assert.equal(await service.remaining(), 5);
+  },
+
+  async 'a leader that has lost its majority keeps the counts that a follower has missed'() {
+    await using service = await Service.start();
+    const { world, limiter } = service;
+    const leader = await service.leader();
+    const [behind, other] = MEMBERS.filter((id) => id !== leader) as [string, string];
+    await world.runFor(1_000);
+
+    world.partition([[behind], [leader, other, 'x']]);
+    await service.run(limiter.decide('ada', 15));
+    world.crash(other);
+    await world.runFor(10_000);
+    world.heal();
+    await service.leader();
+    assert.equal(await service.remaining(), 5);
   },
 
   async 'followers catch up with the requests and resets that they have missed'() {
