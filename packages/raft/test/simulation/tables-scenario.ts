@@ -295,8 +295,11 @@ export async function runTables(seed: number): Promise<TablesRun> {
       model.set(id, { ...wishFor(id), email: `${id}`, writes: 0 });
     await run(client.propose(['fill', [...model.values()]]));
 
-    // Every member stores its declaration meanwhile.
+    // A handler binds the other members once its declaration is stored, which lost messages can delay.
+    const state = typedReader(members.get(KEEPER)!.machine);
+    const isDeclared = () => JSON.stringify(state.get([null, '']) ?? {}).includes(`"${KEEPER}"`);
     await world.runFor(2_000);
+    await world.runUntil(isDeclared, { withinMs: 60_000 });
 
     let isBusy = true;
     const repeat = async (pauseMs: number, call: (round: number) => Promise<unknown>) => {
