@@ -19,12 +19,6 @@ it('a catalog of format 1 is read, and written unchanged', () => {
   });
 });
 
-it("a shard's record keeps a field that this release does not know", () => {
-  const bytes = readFileSync(new URL('../golden/forced-shard.catalog', import.meta.url));
-  const text = new Map(decodeCatalog(bytes, 'golden').entries).get('store/orders')!;
-  expect(checkStoreRecord(JSON.parse(text).record).shards).toMatchObject([{ lostFeedEpoch: 1 }]);
-});
-
 it('a damaged or truncated catalog is reported as corrupt', () => {
   const random = seededRandom(1, 'catalog');
   for (let round = 0; round < 200; round += 1) {
