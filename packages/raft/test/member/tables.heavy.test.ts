@@ -310,7 +310,7 @@ describe('with clocks that differ', () => {
     expect(await stored()).toEqual([1, 2]);
     await world.runFor(5_000);
     expect(await stored()).toEqual([2]);
-    expect(problems).toEqual([expect.stringMatching(/^a: .* 172800 seconds ahead/)]);
+    expect(problems).toEqual(Array(2).fill(expect.stringMatching(/^a: .* 172800 seconds ahead/)));
   });
 
   it('a voter that was ahead confirms nothing for a leader that is ahead later', async () => {
@@ -324,46 +324,6 @@ describe('with clocks that differ', () => {
     expect(await stored()).toEqual([2]);
   });
 
-  describe.each([DAY_MS, -DAY_MS])('calls ignore a clock that is off by %d ms', (offMs) => {
-    type Group = Awaited<ReturnType<typeof group>>;
-    const rules = code({ expires: 'until', unique: ['email'] });
-    const step = ({ world }: Group, id: string) => world.node(id).clock.step(offMs);
-    const entrances: Record<string, (running: Group) => unknown> = {
-      'on the leader': (running) => step(running, 'a'),
-      'on the leader, while a voter is down'(running) {
-        running.world.crash('b');
-        step(running, 'a');
-      },
-      'on a follower': (running) => step(running, 'c'),
-      async 'on a member that starts with it, and then leads'(running) {
-        step(running, 'c');
-        for (const id of FOUNDERS) {
-          await running.deploy(id, { ...rules, electionPriority: Number(id === 'c') });
-        }
-        await running.until(() => running.members.c!.status().role === 'leader');
-      },
-    };
-
-    it.each(Object.entries(entrances))('%s', async (_, setWrong) => {
-      const running = await group(rules);
-      const { members, settle, connect } = running;
-      const client = await connect();
-      const start = await settle(client.propose(['now']));
-      const ada = { id: 1, email: 'x', until: start + 60_000 };
-      await settle(client.propose(['save', [ada]]));
-      await setWrong(running);
-
-      const { propose, query } = members.c!;
-      const calls = [
-        propose(['register', { id: 2, email: 'x' }]),
-        propose(['now']).then((now) => now >= start && now < ada.until),
-        query(['byId', 1]),
-        client.query(['byId', 1]),
-      ];
-      expect(await settle(Promise.all(calls))).toEqual(['taken', true, ada, ada]);
-    });
-  });
-
   it('the first calls after a suspend of all members get the new time', async () => {
     const { world, members, settle } = await group(code({ expires: 'until' }));
     const start = await settle(members.a!.propose(['now']));
@@ -374,7 +334,7 @@ describe('with clocks that differ', () => {
     expect([now > start + DAY_MS, user]).toEqual([true, undefined]);
   });
 
-  it('a leader that starts ahead deletes nothing early, although no majority agrees', async () => {
+  it('a leader that starts ahead deletes nothing early, while a voter is down', async () => {
     const { world, members, problems, deploy, until, stored, setAhead } = await expiring();
     world.crash('b');
     setAhead('a', 2 * DAY_MS);

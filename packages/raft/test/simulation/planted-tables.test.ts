@@ -13,7 +13,7 @@ it.each(plantedTables)('the scenario of tables detects that $name', async (bug) 
   expect(await findTablesBug(bug, options)).toMatchObject({
     caught: true,
     message: expect.stringMatching(
-      /differs from a scan|was delivered|left over|overdue|wrong clock|has ended|its handler/,
+      /differs from a scan|was delivered|left over|overdue|has ended|its handler/,
     ),
   });
 });

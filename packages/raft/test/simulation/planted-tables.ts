@@ -48,11 +48,11 @@ export const plantedTables: readonly PlantedTables[] = [
     patch: { file: VIEW, find: 'this.#options.beforeRemovingExpired?.();', replace: '' },
   },
   {
-    name: 'a member trusts its own clock',
+    name: 'a leader deletes by its own clock alone',
     patch: {
-      file: 'packages/raft/src/member/api/group-clock.ts',
-      find: 'agree(ownMs, otherMs) ? ownMs',
-      replace: 'true ? ownMs',
+      file: GROUP,
+      find: 'clock: expiryClock(parts)',
+      replace: 'clock: parts.clock',
     },
   },
 ];

@@ -12,7 +12,6 @@ simulation(
         'waits',
         'duplicates',
         'memberChanges',
-        'clockJumps',
         'transfers',
       ] as const) {
         expect(

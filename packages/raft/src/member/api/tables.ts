@@ -7,6 +7,7 @@
  * code stay equal. A step begins with a byte that no JSON text begins with. A leader without tables
  * therefore refuses it, and never passes it to an `execute` that expects the user's commands.
  */
+import type { Clock } from '@ds/clock';
 import { isPromise, pooledText } from '@ds/internal';
 import {
   StorageError,
@@ -21,10 +22,9 @@ import type { TableSet, TableStep } from '@ds/storage/internal';
 import { messageOf, type RaftError } from '../../errors.ts';
 import { CommandRefusal } from '../../refusal.ts';
 import { CODECS } from '../codec.ts';
-import type { BackgroundParts } from '../service/leader-task.ts';
 import type { MemberMachine } from '../state/member-machine.ts';
 import type { StateOptions } from '../state/member-state.ts';
-import type { GroupClock } from './group-clock.ts';
+import { type ExpiryClockParts, expiryClock } from './expiry-clock.ts';
 import { INDEX_BUILDING } from './index-waits.ts';
 import type { CommandContext, Commands, NamedRules, Queries } from './named-calls.ts';
 
@@ -50,20 +50,18 @@ class StepCommand {
 
 export interface GroupTablesParts {
   readonly tables: TableSet;
-  readonly time: GroupClock;
+  readonly clock: Clock;
   readonly members: () => readonly string[];
 }
 
 /** Returns the rules that run `named` on the tables, and the steps of their upkeep. */
 export function rulesOnTables(
   named: NamedRules,
-  { tables, time, members }: GroupTablesParts,
+  { tables, clock, members }: GroupTablesParts,
 ): Pick<StateOptions, 'execute' | 'query' | 'decodeCommand'> {
-  const clock = time.ofExpiry;
-
   function call(run: NamedRules['execute'], store: TypedReader, asked: unknown): unknown {
-    const context = { now: time.now(), store };
-    const now = Math.min(context.now, clock.now());
+    const now = clock.now();
+    const context = { now, store };
     let unfinished: unknown;
     const db = tables.views(store, now, { members, onUnfinished: (error) => (unfinished = error) });
     try {
@@ -100,7 +98,7 @@ function refusal(code: string, cause: unknown): CommandRefusal {
   return new CommandRefusal(code, { message: messageOf(cause) });
 }
 
-export interface UpkeepParts extends BackgroundParts {
+export interface UpkeepParts extends ExpiryClockParts {
   readonly machine: MemberMachine;
   /** Through this member's client, which finds the leader and retries without end. */
   readonly propose: (command: Uint8Array, options: { signal: AbortSignal }) => Promise<Uint8Array>;
@@ -111,7 +109,7 @@ export interface UpkeepParts extends BackgroundParts {
  * @throws {StorageError} `STORAGE_FORMAT` if a table is stored under another key than it declares
  */
 export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
-  const { node, machine, clock, stopped: signal, warn } = parts;
+  const { node, machine, stopped: signal, warn } = parts;
   const state = typedReader(machine);
   if (!machine.isRestoring) tables.checkKeys(state);
 
@@ -121,7 +119,7 @@ export function startUpkeep(tables: TableSet, parts: UpkeepParts): void {
     return leader !== undefined && members.includes(node.self) && !machine.isRestoring;
   };
   const upkeep = tables.upkeep({
-    ...{ self: node.self, clock, signal, leads, report: warn },
+    ...{ self: node.self, clock: expiryClock(parts), signal, leads, report: warn },
     state: () => (isCurrent() ? state : undefined),
     members: () => node.status().members,
     run: async (step) =>
