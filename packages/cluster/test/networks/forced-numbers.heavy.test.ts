@@ -196,4 +196,79 @@ describe('after a forced promotion', () => {
     const abandoned = { gte: changeKey(0), lt: changeKey(forced.state.counters.logStart) };
     expect([...forced.reader.range(abandoned)]).toEqual([]);
   });
+
+  it.each([
+    ['the copy', 'copy'],
+    ['the last replay', 'replay'],
+  ] as const)('a move is cancelled if its new shard is forced after %s', async (_, step) => {
+    const ids = [...'abcdefg'];
+    await using network = new Network(ids);
+    await network.started();
+    const { world } = network;
+    await network.run(network.at('a').store('s', { topology: 'raft', shards: 1 }, OPTIONS));
+    const shards = async () => (await network.run(network.at('a').stores.list()))[0]!.shards;
+    const keys = Array.from({ length: 12 }, (_, at) => `key/${at}`);
+    const store = await network.run(network.at('a').store('s', undefined, OPTIONS));
+    await network.run(Promise.all(keys.map((key) => store.put(key, { n: 1 }))));
+
+    // The move waits twice: for the survivor to stop before the copy, and for the promotion after `step`.
+    const [began, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const [reached, promoted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const holdAfter = async (finished: typeof step): Promise<void> => {
+      if (finished !== step) return;
+      reached.resolve();
+      await promoted.promise;
+    };
+    onTestFinished(() => void vi.restoreAllMocks());
+    const { copy, replay } = ShardWork.prototype;
+    vi.spyOn(ShardWork.prototype, 'copy').mockImplementation(async function (
+      this: ShardWork,
+      ...args
+    ) {
+      began.resolve();
+      await stopped.promise;
+      await copy.apply(this, args);
+      await holdAfter('copy');
+    });
+    vi.spyOn(ShardWork.prototype, 'replay').mockImplementation(async function (
+      this: ShardWork,
+      ...args
+    ) {
+      const offset = await replay.apply(this, args);
+      await holdAfter('replay');
+      return offset;
+    });
+    const altering = Promise.allSettled([network.at('a').stores.alter('s', { shards: 2 })]);
+    await network.run(began.promise);
+
+    // Only the new shard loses its quorum, so the source keeps every key.
+    const [source, target] = (await shards()).map(({ members }) => members);
+    const needed = ['a', network.leaders().cluster, ...source!];
+    const lost = target!.filter((id) => !needed.includes(id)).slice(0, 2);
+    expect(lost).toHaveLength(2);
+    const survivor = target!.find((id) => !lost.includes(id))!;
+    await world.runFor(1_000);
+    world.crash(survivor);
+    await world.runFor(4_000);
+    stopped.resolve();
+    await network.run(reached.promise);
+    await world.runFor(1_000);
+    for (const id of lost) world.crash(id);
+    world.restart(survivor);
+    await world.runFor(6_000);
+    for (const id of lost) await network.run(network.at('a').remove(id));
+    await network.run(network.at('a').stores.promote('s', survivor, { force: true, shard: 1 }));
+    promoted.resolve();
+
+    const [outcome] = await network.run(altering);
+    const items = await network.run(Promise.all(keys.map((key) => store.get(key))));
+    expect(items.map((item) => item?.value)).toEqual(keys.map(() => ({ n: 1 })));
+    expect(outcome).toMatchObject({
+      reason: { message: expect.stringContaining('shard 1 has lost') },
+    });
+    expect(await shards()).toHaveLength(1);
+
+    await network.run(network.at('a').stores.alter('s', { shards: 2 }));
+    expect(await network.run(Promise.all(keys.map((key) => store.get(key))))).toEqual(items);
+  });
 });

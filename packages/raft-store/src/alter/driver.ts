@@ -7,6 +7,7 @@
  * 3. Backfill the new indexes, and those that lack the entries of null elements.
  *    A duplicate or an unindexable value cancels the alteration.
  * 4. Copy the keys that move, and replay the logged changes until little is left.
+ *    A forced promotion of any shard cancels the alteration.
  * 5. Commit, by one write of the record. Until then a cancel leads straight to step 8.
  * 6. Cut over: every shard stops serving the keys that move, and the rest of the logs is replayed.
  * 7. Open: the shards serve their new keys. Only the moving keys have waited, for about three commits.
@@ -186,6 +187,11 @@ export class Driver {
       await this.#saveOffsets(offsets);
       if (replayed < CAUGHT_UP_CHANGES) break;
     }
+    // A shard that was forced may lack keys that it has imported, so that cancels the move. The replay
+    // does not suffice: it skips the new shards, and reads the others before it has sent its imports.
+    await Promise.all(
+      this.#alteration.offsets!.map((offset, shard) => this.#work.checkNotForced(shard, offset)),
+    );
     return layout;
   }
 

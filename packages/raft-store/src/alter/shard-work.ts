@@ -160,12 +160,7 @@ export class ShardWork {
       // A forced promotion may have lost writes that are already copied, which cancels the move. After
       // the commit point, the copies stay, and the move takes what the survivor has.
       if (offset > logEnd && config.previous) break;
-      if ((offset < logStart || offset > logEnd) && !config.previous) {
-        throw new KvError(
-          'KV_CORRUPT',
-          `shard ${source} has lost changes, as after a forced promotion`,
-        );
-      }
+      if (!config.previous) checkInLog(source, offset, logStart, logEnd);
       end ??= logEnd;
       await this.#import(
         source,
@@ -178,6 +173,12 @@ export class ShardWork {
       if (offset < end) await done(changes.length);
     }
     return offset;
+  }
+
+  /** Throws if the shard has been forced since its log reached `offset`. */
+  async checkNotForced(shard: number, offset: number): Promise<void> {
+    const { logStart, logEnd } = await fetchChanges(this.#store.router, shard, offset, 0);
+    checkInLog(shard, offset, logStart, logEnd);
   }
 
   /** Stores the items of another store, for a conversion. */
@@ -354,6 +355,12 @@ function backfillOf(index: IndexConfig, rows: readonly Row[]): Plan {
 function duplicateOrThrow(error: unknown): KvError {
   if (error instanceof KvError && error.code === 'KV_DUPLICATE') return error;
   throw error;
+}
+
+/** No log is trimmed during a move. It loses an offset only if a forced promotion begins it anew. */
+function checkInLog(shard: number, offset: number, logStart: number, logEnd: number): void {
+  if (offset >= logStart && offset <= logEnd) return;
+  throw new KvError('KV_CORRUPT', `shard ${shard} has lost changes, as after a forced promotion`);
 }
 
 function deposed(shard: number): KvError {
