@@ -1,7 +1,9 @@
 /** A forced promotion loses writes, whose versions and positions programs still hold. */
+import { ShardWork } from '@ds/raft-store/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ShardWork } from '../../../raft-store/src/alter/shard-work.ts';
+// @boundaries-ignore the test observes a replica of a Raft store
 import { ShardMachine } from '../../../raft-store/src/replica/machine.ts';
+// @boundaries-ignore and reads its change log
 import { changeKey } from '../../../raft-store/src/replica/shard-state.ts';
 import type { StoreChanges } from '../../src/index.ts';
 import { FIVE, Network } from './network.ts';
