@@ -301,12 +301,7 @@ class History {
     const reverse = this.#below(2) === 0;
     const limit = 1 + this.#below(40);
     const page = (after: Row | undefined): Row[] =>
-      rows.find(where as Row, {
-        orderBy,
-        reverse,
-        limit,
-        after: after && orderBy ? { ...after, [orderBy]: after[orderBy] ?? null } : after,
-      });
+      rows.find(where as Row, { orderBy, reverse, limit, after });
     if (this.#isStuck(fields)) {
       assert.throws(() => page(undefined), { code: 'STORAGE_BUSY' });
       return;

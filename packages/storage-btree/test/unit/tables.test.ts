@@ -81,7 +81,7 @@ sweepValidation(
         find: {
           args: () => [
             { team: 'x', until: { gt: 1 } },
-            { orderBy: 'until', limit: 2, reverse: true, after: { id: 1, until: 5 } },
+            { orderBy: 'until', limit: 2, reverse: true, after: { id: 1 } },
           ],
           anyKey: ['1.after'],
         },
@@ -142,18 +142,13 @@ it.each([false, true])('a cursor needs its key and the order (reverse: %s)', asy
   expect(page({ team: 'x' }, { id: 2, until: 20 }, 'until')).toEqual(next);
   // The caller has changed the record of the previous page.
   expect(page({ team: 'x' }, { id: 2, team: 'y', until: 20 }, 'until')).toEqual(next);
+  expect(() => page({ team: 'x' }, { id: 2 }, 'until')).toThrow('after lacks until');
+  expect(() => page({}, { id: 2 }, 'until')).toThrow('after lacks until');
 
-  // What is stored under the cursor's key makes no difference.
   await db.posts.put({ id: 4 });
-  for (const id of [2, 4, 5]) {
-    for (const rest of [{}, { email: 'a' }, { until: undefined as never }]) {
-      expect(() => page({ team: 'x' }, { id, ...rest }, 'until')).toThrow('after lacks until');
-      expect(() => page({}, { id, ...rest }, 'until')).toThrow('after lacks until');
-    }
-  }
-  expect(page({}, { id: 4, until: null }, 'until')).toEqual(reverse ? [] : [1, 2, 3]);
-  await db.posts.put({ id: 4, until: 25 });
-  expect(page({}, { id: 4, until: null }, 'until')).toEqual(reverse ? [] : [1, 2, 4, 3]);
+  const afterNull = reverse ? [] : [1, 2, 3];
+  expect(page({}, { id: 4 }, 'until')).toEqual(afterNull);
+  expect(page({}, { id: 5, email: 'deleted' }, 'until')).toEqual(reverse ? [4] : afterNull);
 });
 
 it('tables share a store with its other keys, whatever its types', async () => {

@@ -20,11 +20,8 @@ export interface FindOptions<Row> {
   readonly reverse?: boolean | undefined;
   /** The most records to return. @default no limit */
   readonly limit?: number | undefined;
-  /**
-   * The previous page's last record, which need not exist any more. It must have the key and the field
-   * of `orderBy`, with `null` if the record has none.
-   */
-  readonly after?: { readonly [Name in Field<Row>]?: Row[Name] | null } | null | undefined;
+  /** The previous page's last record, or its key and its field of `orderBy`. It need not exist any more. */
+  readonly after?: Identity<Row> | null | undefined;
 }
 
 /** Reads one table. */

@@ -2,8 +2,8 @@
  * Turns the arguments of `find` into a range of one index, or of the records themselves.
  *
  * The order of the result depends only on the query: by its sorted field, and then by key. An index
- * with further fields would sort by those first, so it does not serve. That is why those values of
- * a page's last record are a cursor that stays valid when a deploy changes the indexes.
+ * with further fields would sort by those first, so it does not serve. That is why the last record
+ * of a page is a cursor that stays valid when a deploy changes the indexes.
  */
 import { anything, argument, checkOptions, flag, integer, name, plainObject } from '@ds/internal';
 import type { KeyPart, TypedBounds } from '../typed/keys.ts';
@@ -23,6 +23,8 @@ export interface Query {
   readonly limit: number | undefined;
   /** With the values of `where`, which the caller's cursor may lack or have changed. */
   readonly after: Row | undefined;
+  /** The field of the order, if the cursor adds nothing but its key to those values. */
+  readonly missingInCursor: string | undefined;
 }
 
 const OPTIONS = {
@@ -73,22 +75,15 @@ export function planQuery(
   }
 
   const values = valuesOf(tableName, where, (index?.fields ?? key).slice(0, equal.length));
-  const cursor = after
-    ? { ...after, ...Object.fromEntries(equal.map((field) => [field, where[field]])) }
-    : undefined;
-  if (cursor && orderBy !== undefined && !key.includes(orderBy)) checkCursor(cursor, orderBy);
-  return { index, values, bounds, reverse, limit, after: cursor };
-}
-
-/**
- * A record without the field of the order sorts first. A cursor without it may be such a record, or a
- * part of any other, and would then repeat the first page for ever. Only the caller knows which.
- */
-function checkCursor(cursor: Row, orderBy: string): void {
-  if (Object.hasOwn(cursor, orderBy) && cursor[orderBy] !== undefined) return;
-  throw new TypeError(
-    `find: after lacks ${orderBy}, the field of the order; pass its value in the last record, or null if that has none`,
-  );
+  let cursor: Row | undefined;
+  let missingInCursor: string | undefined;
+  if (after) {
+    cursor = { ...after, ...Object.fromEntries(equal.map((field) => [field, where[field]])) };
+    const isImplied = (field: string): boolean => key.includes(field) || equal.includes(field);
+    if (orderBy && !isImplied(orderBy) && Object.keys(after).every(isImplied))
+      missingInCursor = orderBy;
+  }
+  return { index, values, bounds, reverse, limit, after: cursor, missingInCursor };
 }
 
 function checkBounds(table: string, field: string, given: object): Between<Scalar> {
