@@ -357,7 +357,7 @@ function duplicateOrThrow(error: unknown): KvError {
   throw error;
 }
 
-/** No log is trimmed during a move. It loses an offset only if a forced promotion begins it anew. */
+/** No log is trimmed during a move. It loses an offset only if a forced promotion resets it. */
 function checkInLog(shard: number, offset: number, logStart: number, logEnd: number): void {
   if (offset >= logStart && offset <= logEnd) return;
   throw new KvError('KV_CORRUPT', `shard ${shard} has lost changes, as after a forced promotion`);

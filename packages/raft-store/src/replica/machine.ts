@@ -109,7 +109,7 @@ export class ShardMachine implements StateMachine {
    * changes. So both continue at unused numbers. This runs before the survivor starts, because the calls
    * that have waited for it are the first to write.
    *
-   * The change log begins anew, which expires every earlier position. Its former entries are *abandoned*:
+   * The change log is reset, which expires every earlier position. Its former entries are *abandoned*:
    * a move that is past its commit still replays them, and then the janitor deletes them.
    */
   skipLostNumbers(changes: Transaction): void {

@@ -238,7 +238,7 @@ export async function runTables(seed: number): Promise<TablesRun> {
   }
 
   /**
-   * Sets a node's clock off for a second, and may restart the node with it. No call may be under way,
+   * Skews a node's clock for a second, and may restart the node with it. No call may be under way,
    * because calls use their member's own clock.
    */
   async function jumpClock(wrong: string, byMs: number): Promise<void> {

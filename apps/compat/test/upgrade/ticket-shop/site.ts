@@ -94,7 +94,7 @@ export class Site implements AsyncDisposable {
     await once(child, 'message');
   }
 
-  /** After SIGTERM, the process must exit by itself, with 0. */
+  /** After SIGTERM, the process must exit with code 0. */
   async stop(self: string, signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     const { child } = this.#running.get(self)!;
     child.kill(signal);

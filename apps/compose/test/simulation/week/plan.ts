@@ -45,7 +45,7 @@ export function drawWeek(random: () => number, nearLimits: number): Day[] {
   const restoreDay = Math.min(DAYS - 1, backupDay + drawInteger(random, 0, 2));
   add(restoreDay, { kind: 'restore' }, BUSY_MS * (1 + random() / 2));
 
-  // A restore founds the ring anew, so no node is joining meanwhile.
+  // A restore bootstraps a new ring, so no node is joining meanwhile.
   const replaceDay = (restoreDay + drawInteger(random, 1, DAYS - 1)) % DAYS;
   add(replaceDay, { kind: drawOne(random, ['replaceNode', 'loseDisk']) });
   for (const kind of ['killNode', 'killNode', 'killWeb'] as const) add(drawDay(), { kind });

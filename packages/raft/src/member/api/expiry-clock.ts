@@ -3,7 +3,7 @@
  *
  * A deletion is final, so a leader whose wall clock is a year ahead for one second would empty the tables.
  * Therefore its time counts only as far as another voter's clock has confirmed it. A confirmed time
- * advances with the monotonic clock, which nobody sets. When the wall clock runs ahead of that, it is either
+ * advances with the monotonic clock, which never jumps. When the wall clock runs ahead of that, it is either
  * wrong, or has been corrected, or the host was suspended. The leader then asks the voters again.
  *
  * A leader that can commit can reach another voter, unless it is the only one. That one trusts its own clock.

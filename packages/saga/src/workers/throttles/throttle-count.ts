@@ -214,7 +214,7 @@ export class ThrottleCount<Tx> {
   /** Whether a saga waits for a turn. Among many counts, one that has been served makes way for the next. */
   get #hasWaiting(): boolean {
     const isServed = this.#hasBeenGranted && this.#options.isCrowded() && this.waiting.isStored;
-    // It cannot leave memory while a turn waits for a slot, so the other tenants go on passing that.
+    // It cannot leave memory while a turn waits for a slot, so the other tenants keep passing that.
     const makesWay = isServed && this.#passable === 0;
     return !this.#isClosed && !makesWay && this.waiting.first !== undefined;
   }
